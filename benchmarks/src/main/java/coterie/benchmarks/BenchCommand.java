@@ -1,14 +1,14 @@
 package coterie.benchmarks;
 
-import coterie.benchmarks.components.PartsCommand;
-import coterie.benchmarks.endtoend.OutsideCommand;
-import coterie.benchmarks.endtoend.PeersCommand;
+import coterie.benchmarks.components.ComponentsCommand;
+import coterie.benchmarks.endtoend.EndToEndCommand;
+import coterie.benchmarks.endtoend.StoreComparisonCommand;
 import coterie.benchmarks.growth.GrowthCommand;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
+import coterie.benchmarks.load.ClientContexts;
 import coterie.benchmarks.load.ClusterOptions;
-import coterie.benchmarks.load.Contexts;
 import coterie.benchmarks.load.JvmFlags;
 import coterie.benchmarks.load.LoadBenchmark;
 import coterie.benchmarks.load.LoadPlan;
@@ -20,11 +20,11 @@ import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantOptions;
-import coterie.benchmarks.quorums.PricesCommand;
 import coterie.benchmarks.quorums.QuorumsCommand;
+import coterie.benchmarks.quorums.RequestCostsCommand;
 import coterie.benchmarks.quorums.StalenessCommand;
-import coterie.benchmarks.repair.ExchangeCommand;
-import coterie.benchmarks.repair.UpkeepCommand;
+import coterie.benchmarks.repair.RepairTrafficCommand;
+import coterie.benchmarks.repair.TreeMaintenanceCommand;
 import coterie.benchmarks.report.ReportCommand;
 import coterie.benchmarks.simulation.ProtocolsCommand;
 import coterie.cli.command.Subcommand;
@@ -45,15 +45,15 @@ import picocli.CommandLine.Option;
 @Command(
         name = "bench",
         subcommands = {
-            ExchangeCommand.class,
-            UpkeepCommand.class,
+            RepairTrafficCommand.class,
+            TreeMaintenanceCommand.class,
             RepairCommand.class,
             QuorumsCommand.class,
-            PricesCommand.class,
+            RequestCostsCommand.class,
             StalenessCommand.class,
-            PartsCommand.class,
-            OutsideCommand.class,
-            PeersCommand.class,
+            ComponentsCommand.class,
+            EndToEndCommand.class,
+            StoreComparisonCommand.class,
             ProtocolsCommand.class,
             GrowthCommand.class,
             ReportCommand.class
@@ -86,14 +86,14 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
             description =
                     "First write every key that has no value of the right length (the default);"
                             + " --no-load skips this.")
-    private boolean load;
+    private boolean shouldPreload;
 
     @Option(
             names = "--bare",
             description =
                     "Also measure a Vert.x server, in its own process, that returns the same bytes"
                             + " for every read. Ratios are then relative to it.")
-    private boolean bare;
+    private boolean includesBareServer;
 
     @Option(
             names = "--bare-event-loops",
@@ -141,12 +141,13 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         ProgressPrinter progress = new ProgressPrinter(err());
         try {
             LoadPlan plan = planOptions.plan();
-            List<RunResult> results = dev ? ofItsOwn(plan, progress) : measure(plan, progress);
+            List<RunResult> results =
+                    dev ? measureDevCluster(plan, progress) : measure(plan, progress);
             if (results.isEmpty()) {
                 return 1;
             }
             LoadReport report = new LoadReport(plan, results);
-            if (tables.areWritten()) {
+            if (tables.hasOutputDirectory()) {
                 tables.write(name, report::markdown, report::csv, report.charts());
             } else {
                 report.print(format, out());
@@ -157,7 +158,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         }
     }
 
-    private List<RunResult> ofItsOwn(LoadPlan plan, ProgressPrinter progress)
+    private List<RunResult> measureDevCluster(LoadPlan plan, ProgressPrinter progress)
             throws IOException, InterruptedException {
         try (ProcessCluster cluster = new ProcessCluster(launcher)) {
             cluster.startDev(DEV_NODES, ClusterOptions.FIRST_PORT, List.of(), List.of());
@@ -173,38 +174,45 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         List<LoadBenchmark.Trial> trials = new ArrayList<>();
         if (!bareOnly) {
             SystemUnderTest cluster = clusterOptions.cluster(plan.bucket(), plan.keys());
-            Map<Boolean, Contexts> byKeySpace = new HashMap<>();
+            Map<Boolean, ClientContexts> contextsByKeySpace = new HashMap<>();
             for (Variant variant : variants) {
                 boolean isStrong = variant.quorums().isStrong();
-                boolean isFirst = !byKeySpace.containsKey(isStrong);
-                Contexts contexts = byKeySpace.computeIfAbsent(isStrong, _ -> contexts(plan));
+                boolean isNewKeySpace = !contextsByKeySpace.containsKey(isStrong);
+                ClientContexts contexts =
+                        contextsByKeySpace.computeIfAbsent(isStrong, _ -> newContexts(plan));
                 trials.add(new LoadBenchmark.Trial(variant, cluster, contexts));
-                if (load && isFirst && !bench.load(trials.getLast())) {
-                    progress.line("some keys could not be loaded");
+                if (shouldPreload && isNewKeySpace && !bench.preload(trials.getLast())) {
+                    progress.println("some keys could not be loaded");
                     return List.of();
                 }
             }
         }
-        try (ProcessCluster bareServer = bare || bareOnly ? startBare(plan, trials) : null) {
+        try (ProcessCluster bareServer =
+                includesBareServer || bareOnly ? startBareServer(plan, trials) : null) {
             if (bareServer != null) {
                 trials.addFirst(
                         new LoadBenchmark.Trial(
-                                variantOptions.bare(), bareServer.subject(), contexts(plan)));
+                                variantOptions.bareServerVariant(),
+                                bareServer.allNodes(),
+                                newContexts(plan)));
             }
             return bench.measure(trials);
         }
     }
 
     /** Under the flags of a node that is measured, so far as one is known. */
-    private ProcessCluster startBare(LoadPlan plan, List<LoadBenchmark.Trial> trials)
+    private ProcessCluster startBareServer(LoadPlan plan, List<LoadBenchmark.Trial> trials)
             throws IOException {
-        List<Long> nodes =
-                trials.isEmpty() ? List.of() : trials.getFirst().subject().processes().pids();
+        List<Long> nodePids =
+                trials.isEmpty() ? List.of() : trials.getFirst().servers().cpuTime().pids();
         return new ProcessCluster()
-                .startBare(plan.valueBytes(), bareEventLoops, JvmFlags.ofFirst(nodes));
+                .startBareServer(
+                        plan.valueBytes(),
+                        bareEventLoops,
+                        JvmFlags.ofFirstReadableProcess(nodePids));
     }
 
-    private static Contexts contexts(LoadPlan plan) {
-        return new Contexts(plan.keys(), plan.contextsPerClient());
+    private static ClientContexts newContexts(LoadPlan plan) {
+        return new ClientContexts(plan.keys(), plan.contextsPerClient());
     }
 }

@@ -37,15 +37,15 @@ class BenchCommandTest {
     }
 
     @Test
-    void theCommandLineFindsIt() {
+    void commandIsRegisteredWithServiceLoader() {
         assertThat(ServiceLoader.load(Subcommand.class))
                 .hasAtLeastOneElementOfType(BenchCommand.class);
     }
 
     @Test
-    void aRunLoadsTheKeysAndMeasuresReadsAndWrites() throws IOException {
+    void runPreloadsKeysAndMeasuresReadsAndWrites() throws IOException {
         JsonNode document = bench("--mix", "A", "--w", "2");
-        assertThat(cluster.values()).isEqualTo(KEYS);
+        assertThat(cluster.keyCount()).isEqualTo(KEYS);
         assertThat(err.toString()).contains("loaded 50 of 50 keys", "run 1 of 1: mix A");
         JsonNode run = document.at("/runs/0");
         assertThat(run.at("/read/operations").longValue()).isPositive();
@@ -61,46 +61,46 @@ class BenchCommandTest {
     @Test
     void requestsAreSpreadOverTheNodes() throws IOException {
         bench("--mix", "C");
-        assertThat(cluster.reads()).extracting(FakeCluster.Seen::node).contains(0, 1);
+        assertThat(cluster.reads()).extracting(FakeCluster.RecordedRequest::node).contains(0, 1);
     }
 
     @Test
-    void aWriteCarriesTheLastContextOfItsKey() throws IOException {
+    void writeSendsLatestContextOfItsKey() throws IOException {
         bench("--mix", "W", "--clients", "1", "--contexts", "1");
         assertThat(cluster.writes()).hasSizeGreaterThan(KEYS);
-        assertThat(blindWrites()).isZero();
+        assertThat(writesWithStaleContext()).isZero();
         bench("--mix", "W", "--clients", "1", "--contexts", "1", "--shared-contexts");
-        assertThat(blindWrites()).isZero();
+        assertThat(writesWithStaleContext()).isZero();
     }
 
     @Test
-    void aClientThatSharesNoneForgetsBeyondItsLimit() throws IOException {
+    void privateContextCacheEvictsContextsBeyondItsLimit() throws IOException {
         bench("--mix", "W", "--clients", "1", "--contexts", "1", "--no-shared-contexts");
-        assertThat(blindWrites()).isPositive();
+        assertThat(writesWithStaleContext()).isPositive();
     }
 
     /** Writes of a key that was written since their context was given. */
-    private long blindWrites() {
-        Map<String, String> last = new HashMap<>();
+    private long writesWithStaleContext() {
+        Map<String, String> latestContexts = new HashMap<>();
         int version = 0;
-        long blind = 0;
-        for (FakeCluster.Seen write : cluster.writes()) {
+        long staleWrites = 0;
+        for (FakeCluster.RecordedRequest write : cluster.writes()) {
             version++;
-            if (!Objects.equals(write.context(), last.put(write.key(), "v" + version))) {
-                blind++;
+            if (!Objects.equals(write.context(), latestContexts.put(write.key(), "v" + version))) {
+                staleWrites++;
             }
         }
-        return blind;
+        return staleWrites;
     }
 
     @Test
-    void everyKindOfFailureIsCountedAndTheRunGoesOn() throws IOException {
+    void runCountsEveryKindOfFailureAndContinues() throws IOException {
         bench("--mix", "C");
-        cluster.fail(FakeCluster.Fault.PROBLEM);
-        cluster.fail(FakeCluster.Fault.PROBLEM);
-        cluster.fail(FakeCluster.Fault.DISCONNECT);
-        cluster.fail(FakeCluster.Fault.SILENCE);
-        cluster.fail(FakeCluster.Fault.GARBAGE);
+        cluster.injectFault(FakeCluster.Fault.ERROR_RESPONSE);
+        cluster.injectFault(FakeCluster.Fault.ERROR_RESPONSE);
+        cluster.injectFault(FakeCluster.Fault.DISCONNECT);
+        cluster.injectFault(FakeCluster.Fault.NO_RESPONSE);
+        cluster.injectFault(FakeCluster.Fault.MALFORMED_RESPONSE);
         JsonNode run = bench("--mix", "C", "--no-load", "--patience-ms", "200").at("/runs/0");
         assertThat(run.at("/failures/503 quorum-not-met").intValue()).isEqualTo(2);
         assertThat(run.at("/failures/disconnected").intValue()).isEqualTo(1);
@@ -110,23 +110,23 @@ class BenchCommandTest {
     }
 
     @Test
-    void theLoadingTriesAgainWhatFailed() throws IOException {
+    void preloadRetriesFailedRequests() throws IOException {
         for (FakeCluster.Fault fault : FakeCluster.Fault.values()) {
-            cluster.fail(fault);
+            cluster.injectFault(fault);
         }
         bench("--mix", "C", "--patience-ms", "200");
-        assertThat(cluster.values()).isEqualTo(KEYS);
+        assertThat(cluster.keyCount()).isEqualTo(KEYS);
     }
 
     @Test
-    void keysThatWereNotLoadedMayBeAbsent() throws IOException {
+    void missingKeyIsNotFailureWithoutPreload() throws IOException {
         JsonNode run = bench("--mix", "C", "--no-load").at("/runs/0");
         assertThat(run.at("/absent").longValue()).isEqualTo(run.at("/read/operations").longValue());
         assertThat(run.at("/failures")).isEmpty();
     }
 
     @Test
-    void atARateNoMoreIsSentThanIsDue() throws IOException {
+    void fixedRateRunSendsOnlyScheduledRequests() throws IOException {
         JsonNode run = bench("--mix", "C", "--rate", "100").at("/runs/0");
         assertThat(
                         run.at("/read/operations").longValue()
@@ -138,9 +138,9 @@ class BenchCommandTest {
      * Were latency counted from the sending, only the few that follow a stall would not be quick.
      */
     @Test
-    void whileAServerStallsTheRequestsThatAreDueGrowOld() throws IOException {
+    void latencyIncludesTimeQueuedBehindStalledRequest() throws IOException {
         bench("--mix", "C");
-        cluster.fail(FakeCluster.Fault.SILENCE);
+        cluster.injectFault(FakeCluster.Fault.NO_RESPONSE);
         JsonNode run =
                 bench(
                                 "--no-load",
@@ -155,16 +155,17 @@ class BenchCommandTest {
     }
 
     @Test
-    void requestsGoToAHolderOfTheirKeyWhereThatIsAskedFor() throws IOException {
+    void ownerOnlyRoutesEachRequestToReplicaOfItsKey() throws IOException {
         bench("--mix", "A", "--owner-only");
-        assertThat(cluster.reads()).allMatch(read -> read.node() == FakeCluster.holder(read.key()));
+        assertThat(cluster.reads())
+                .allMatch(read -> read.node() == FakeCluster.ownerOf(read.key()));
         assertThat(cluster.writes())
-                .allMatch(write -> write.node() == FakeCluster.holder(write.key()));
-        assertThat(cluster.reads()).extracting(FakeCluster.Seen::node).contains(0, 1);
+                .allMatch(write -> write.node() == FakeCluster.ownerOf(write.key()));
+        assertThat(cluster.reads()).extracting(FakeCluster.RecordedRequest::node).contains(0, 1);
     }
 
     @Test
-    void variantsAreRunByTurns() throws IOException {
+    void runsOfVariantsAreInterleaved() throws IOException {
         JsonNode document = bench("--runs", "2", "--compare", "mix=C", "mix=W");
         assertThat(document.at("/runs").findValuesAsText("variant"))
                 .containsExactly("mix=C", "mix=W", "mix=C", "mix=W");
@@ -183,7 +184,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void wrongUsageIsNamed() {
+    void invalidOptionsAreUsageErrors() {
         assertThat(run("--keys", "0")).isEqualTo(2);
         assertThat(run("--compare", "colour=red")).isEqualTo(2);
         assertThat(run("--url", "ftp://x")).isEqualTo(2);
@@ -200,7 +201,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void whatIsWrittenToFilesHasATableFiguresAndCharts(@TempDir Path directory) throws IOException {
+    void outputOptionWritesMarkdownCsvAndCharts(@TempDir Path directory) throws IOException {
         assertThat(run("--mix=C", "--output=" + directory, "--name=reads", "--runs=2")).isZero();
 
         assertThat(Files.readString(directory.resolve("reads.md")))

@@ -26,13 +26,14 @@ import picocli.CommandLine.Model.OptionSpec;
 /** The help of every command says what each option is for, how to run it, and how it ends. */
 class HelpTest {
 
-    private static final String EXAMPLE = "Example: coterie ";
+    private static final String EXAMPLE_PREFIX = "Example: coterie ";
 
-    private static final List<String> CONNECTION =
+    private static final List<String> CONNECTION_OPTIONS =
             List.of("--url", "--token-file", "--ca", "--cert", "--cert-key");
-    private static final String HELP_OPTIONS = "  (-h, --help|-V, --version) .*\n";
-    private static final String USUAL_STATUSES = "(?s)\nExit status:\n(  [012] [^\n]*\n){3}$";
-    private static final String SETTINGS =
+    private static final String HELP_OPTIONS_REGEX = "  (-h, --help|-V, --version) .*\n";
+    private static final String DEFAULT_EXIT_STATUSES =
+            "(?s)\nExit status:\n(  [012] [^\n]*\n){3}$";
+    private static final String NODE_SETTINGS_REGEX =
             "(?s)\n(Node identity and addresses|Bootstrapping or joining a cluster):\n.*?(?=\nExample: )";
 
     private static final String INTRODUCTION =
@@ -51,34 +52,37 @@ class HelpTest {
             """;
 
     static Stream<Named<CommandLine>> commands() {
-        return withAllBelow(Main.commands())
+        return withSubcommands(Main.commands())
                 .map(command -> Named.of(command.getCommandSpec().qualifiedName(), command));
     }
 
-    private static Stream<CommandLine> withAllBelow(CommandLine command) {
+    private static Stream<CommandLine> withSubcommands(CommandLine command) {
         return Stream.concat(
                 Stream.of(command),
-                command.getSubcommands().values().stream().flatMap(HelpTest::withAllBelow));
+                command.getSubcommands().values().stream().flatMap(HelpTest::withSubcommands));
     }
 
     @ParameterizedTest
     @MethodSource("commands")
-    void itEndsWithAnExampleThatIsRightAndTheExitStatuses(CommandLine command) {
-        List<String> end =
+    void helpEndsWithValidExampleAndExitStatuses(CommandLine command) {
+        List<String> footer =
                 command.getUsageMessage()
                         .lines()
-                        .dropWhile(line -> !line.startsWith(EXAMPLE))
+                        .dropWhile(line -> !line.startsWith(EXAMPLE_PREFIX))
                         .toList();
-        assertThat(end).hasSizeGreaterThan(5);
-        assertThat(end.get(1)).isEmpty();
-        assertThat(end.get(2)).isEqualTo("Exit status:");
-        assertThat(end.subList(3, 6)).satisfiesExactly(startsWith(0), startsWith(1), startsWith(2));
+        assertThat(footer).hasSizeGreaterThan(5);
+        assertThat(footer.get(1)).isEmpty();
+        assertThat(footer.get(2)).isEqualTo("Exit status:");
+        assertThat(footer.subList(3, 6))
+                .satisfiesExactly(
+                        startsWithExitStatus(0), startsWithExitStatus(1), startsWithExitStatus(2));
 
-        String[] example = end.getFirst().substring(EXAMPLE.length()).split(" [|>] ?", -1);
-        String[] words = example[0].split(" ", -1);
-        List<String> path = path(command);
-        assertThat(List.of(words).subList(0, path.size())).isEqualTo(path);
-        assertThatCode(() -> Main.commands().parseArgs(words)).doesNotThrowAnyException();
+        String[] example =
+                footer.getFirst().substring(EXAMPLE_PREFIX.length()).split(" [|>] ?", -1);
+        String[] arguments = example[0].split(" ", -1);
+        List<String> path = commandPath(command);
+        assertThat(List.of(arguments).subList(0, path.size())).isEqualTo(path);
+        assertThatCode(() -> Main.commands().parseArgs(arguments)).doesNotThrowAnyException();
     }
 
     @Test
@@ -92,18 +96,19 @@ class HelpTest {
     }
 
     @Test
-    void theCommandReferenceIsTheHelpOfEveryCommand() throws IOException {
+    void commandReferenceMatchesHelpOfEveryCommand() throws IOException {
         StringBuilder page = new StringBuilder(INTRODUCTION);
         CommandSpec status = Main.commands().getSubcommands().get("status").getCommandSpec();
         CommandSpec connection = CommandSpec.create();
-        CONNECTION.forEach(
+        CONNECTION_OPTIONS.forEach(
                 name -> connection.addOption(status.findOption(name).toBuilder().build()));
         page.append(
                 "\n```text\n%s```\n"
                         .formatted(
                                 new Help(connection, Help.defaultColorScheme(Ansi.OFF))
                                         .optionList()));
-        withAllBelow(Main.commands()).forEach(command -> page.append(section(command, connection)));
+        withSubcommands(Main.commands())
+                .forEach(command -> page.append(section(command, connection)));
         Path file = Repository.ROOT.resolve("docs/commands.md");
         if (Boolean.getBoolean(Golden.REWRITE)) {
             Files.writeString(file, page);
@@ -119,17 +124,18 @@ class HelpTest {
             return opening + command.getUsageMessage(Ansi.OFF) + "```\n";
         }
         String links = "";
-        if (connection.options().stream().allMatch(option -> has(spec, option))) {
-            CONNECTION.forEach(name -> spec.remove(spec.findOption(name)));
+        if (connection.options().stream().allMatch(option -> hasOption(spec, option))) {
+            CONNECTION_OPTIONS.forEach(name -> spec.remove(spec.findOption(name)));
             links += "\nIt also takes the [connection options](#shared-options).\n";
         }
 
         String help =
                 command.getUsageMessage(Ansi.OFF)
-                        .replaceAll(HELP_OPTIONS, "")
-                        .replaceFirst(USUAL_STATUSES, "");
-        String shown = spec.name().equals("serve") ? help : help.replaceFirst(SETTINGS, "");
-        if (!shown.equals(help)) {
+                        .replaceAll(HELP_OPTIONS_REGEX, "")
+                        .replaceFirst(DEFAULT_EXIT_STATUSES, "");
+        String abridgedHelp =
+                spec.name().equals("serve") ? help : help.replaceFirst(NODE_SETTINGS_REGEX, "");
+        if (!abridgedHelp.equals(help)) {
             links +=
                     "\nIt also takes the node settings listed under [`serve`](#coterie-serve)"
                             + (help.contains("--id=")
@@ -137,20 +143,20 @@ class HelpTest {
                                     : ", except those for identity, addresses and joining")
                             + ".\n";
         }
-        return opening + shown + "```\n" + links;
+        return opening + abridgedHelp + "```\n" + links;
     }
 
-    private static boolean has(CommandSpec command, OptionSpec option) {
-        OptionSpec own = command.findOption(option.longestName());
-        return own != null && Arrays.equals(own.description(), option.description());
+    private static boolean hasOption(CommandSpec command, OptionSpec option) {
+        OptionSpec declared = command.findOption(option.longestName());
+        return declared != null && Arrays.equals(declared.description(), option.description());
     }
 
-    private static ThrowingConsumer<String> startsWith(int status) {
+    private static ThrowingConsumer<String> startsWithExitStatus(int status) {
         return line -> assertThat(line).startsWith("  " + status + " ");
     }
 
     /** The words that name it, behind the program's own. */
-    private static List<String> path(CommandLine command) {
+    private static List<String> commandPath(CommandLine command) {
         String[] names = command.getCommandSpec().qualifiedName().split(" ", -1);
         return List.of(names).subList(1, names.length);
     }

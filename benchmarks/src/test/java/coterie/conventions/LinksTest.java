@@ -33,11 +33,11 @@ class LinksTest {
     private static final List<Page> PAGES = Page.all();
 
     @Test
-    void everyRelativeLinkLeadsToAFileAndToAHeadingInIt() {
+    void everyRelativeLinkResolvesToFileAndHeading() {
         List<String> broken = new ArrayList<>();
         for (Page page : PAGES) {
             for (String link : page.links()) {
-                if (!link.matches("[a-z]+:.*") && !leadsSomewhere(page.path(), link)) {
+                if (!link.matches("[a-z]+:.*") && !targetExists(page.path(), link)) {
                     broken.add(Repository.ROOT.relativize(page.path()) + ": " + link);
                 }
             }
@@ -46,7 +46,7 @@ class LinksTest {
     }
 
     @Test
-    void everyPageThatSourcesNameIsThere() throws IOException {
+    void everyPageMentionedInSourcesExists() throws IOException {
         List<Path> files = new ArrayList<>(Repository.sources());
         files.add(Repository.ROOT.resolve("coterie"));
         files.add(Repository.ROOT.resolve("pom.xml"));
@@ -55,11 +55,11 @@ class LinksTest {
         }
         List<String> broken = new ArrayList<>();
         for (Path file : files) {
-            Matcher named = DOCS_PATH.matcher(Files.readString(file));
-            while (named.find()) {
-                if (!named.group().equals(REPORT_OUTPUT)
-                        && !leadsSomewhere(Repository.ROOT.resolve("README.md"), named.group())) {
-                    broken.add(Repository.ROOT.relativize(file) + ": " + named.group());
+            Matcher mention = DOCS_PATH.matcher(Files.readString(file));
+            while (mention.find()) {
+                if (!mention.group().equals(REPORT_OUTPUT)
+                        && !targetExists(Repository.ROOT.resolve("README.md"), mention.group())) {
+                    broken.add(Repository.ROOT.relativize(file) + ": " + mention.group());
                 }
             }
         }
@@ -67,24 +67,24 @@ class LinksTest {
     }
 
     @Test
-    void everyTestThatPagesNameIsThere() {
+    void everyTestMentionedInDocumentationExists() {
         Set<String> tests =
                 Repository.sources().stream()
                         .map(source -> source.getFileName().toString().replace(".java", ""))
                         .collect(Collectors.toSet());
         List<String> missing = new ArrayList<>();
         for (Page page : PAGES) {
-            Matcher named = TEST_NAME.matcher(page.text());
-            while (named.find()) {
-                if (!tests.contains(named.group(1))) {
-                    missing.add(Repository.ROOT.relativize(page.path()) + ": " + named.group(1));
+            Matcher mention = TEST_NAME.matcher(page.text());
+            while (mention.find()) {
+                if (!tests.contains(mention.group(1))) {
+                    missing.add(Repository.ROOT.relativize(page.path()) + ": " + mention.group(1));
                 }
             }
         }
         assertThat(missing).isEmpty();
     }
 
-    private static boolean leadsSomewhere(Path from, String link) {
+    private static boolean targetExists(Path from, String link) {
         String[] parts = link.split("#", 2);
         Path target = parts[0].isEmpty() ? from : from.resolveSibling(parts[0]).normalize();
         if (parts.length == 1) {

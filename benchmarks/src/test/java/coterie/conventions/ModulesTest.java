@@ -32,43 +32,43 @@ class ModulesTest {
     private static final DescribedPredicate<JavaClass> VERTX =
             resideInAnyPackage("io.vertx..", "io.netty..");
 
-    private final JavaClasses all = Repository.productClasses();
+    private final JavaClasses allClasses = Repository.mainClasses();
 
-    private final JavaClasses product =
-            all.that(
+    private final JavaClasses productionClasses =
+            allClasses.that(
                     DescribedPredicate.not(
                             inModule("simulator").or(resideInAPackage("..testkit"))));
 
     @BeforeAll
-    void everyModuleIsThere() {
+    void requireClassesOfEveryModule() {
         for (String module : Repository.MODULES) {
-            if (all.stream().noneMatch(inModule(module))) {
+            if (allClasses.stream().noneMatch(inModule(module))) {
                 throw new IllegalStateException("no class of " + module + " was found");
             }
         }
     }
 
     @Test
-    void ringKnowsNothingButTheJdk() {
+    void ringDependsOnlyOnJdk() {
         classes()
                 .that(inModule("ring"))
                 .should()
                 .onlyDependOnClassesThat(inModule("ring").or(JDK_AND_JSPECIFY))
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void consensusKnowsTheRingAlone() {
+    void consensusDependsOnlyOnRing() {
         classes()
                 .that(inModule("consensus"))
                 .should()
                 .onlyDependOnClassesThat(
                         inModule("consensus").or(inModule("ring")).or(JDK_AND_JSPECIFY))
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void storageKnowsTheRingAndLmdb() {
+    void storageDependsOnlyOnRingAndLmdb() {
         classes()
                 .that(inModule("storage"))
                 .should()
@@ -77,11 +77,11 @@ class ModulesTest {
                                 .or(inModule("ring"))
                                 .or(JDK_AND_JSPECIFY)
                                 .or(resideInAnyPackage("org.lmdbjava..")))
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void replicationKnowsConsensusStorageAndRingACacheAndItsTransportVertx() {
+    void replicationDependsOnlyOnCoreModulesCaffeineVertxAndLogging() {
         classes()
                 .that(inModule("replication"))
                 .should()
@@ -94,11 +94,11 @@ class ModulesTest {
                                 .or(CAFFEINE)
                                 .or(VERTX)
                                 .or(resideInAPackage("org.slf4j..")))
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void theDynamoDbApiKnowsTheCoreAndJacksonAlone() {
+    void dynamoDbApiDependsOnlyOnCoreModulesAndJackson() {
         classes()
                 .that(inModule("dynamodb"))
                 .should()
@@ -109,11 +109,11 @@ class ModulesTest {
                                 .or(inModule("ring"))
                                 .or(JDK_AND_JSPECIFY)
                                 .or(resideInAPackage("com.fasterxml.jackson..")))
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void theClientKnowsJacksonAlone() {
+    void clientDependsOnlyOnJackson() {
         classes()
                 .that(inModule("client"))
                 .should()
@@ -121,11 +121,11 @@ class ModulesTest {
                         inModule("client")
                                 .or(JDK_AND_JSPECIFY)
                                 .or(resideInAPackage("com.fasterxml.jackson..")))
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void theSimulatorKnowsTheInnerModulesAlone() {
+    void simulatorDependsOnlyOnCoreModules() {
         classes()
                 .that(inModule("simulator"))
                 .should()
@@ -136,11 +136,11 @@ class ModulesTest {
                                 .or(inModule("storage"))
                                 .or(inModule("ring"))
                                 .or(JDK_AND_JSPECIFY))
-                .check(all);
+                .check(allClasses);
     }
 
     @Test
-    void nothingOfTheProductKnowsTheBenchmarksOrTheSimulator() {
+    void productDoesNotDependOnBenchmarksSimulatorOrTestKit() {
         noClasses()
                 .that(DescribedPredicate.not(inModule("benchmarks")))
                 .should()
@@ -148,45 +148,45 @@ class ModulesTest {
                         inModule("benchmarks")
                                 .or(inModule("simulator"))
                                 .or(resideInAPackage("..testkit")))
-                .check(product);
+                .check(productionClasses);
     }
 
     @ParameterizedTest
     @CsvSource({"edge, keys", "edge, admin", "keys, admin", "admin, keys"})
-    void theEdgeKnowsNoRoutesAndTheRoutesDoNotKnowEachOther(String from, String to) {
+    void httpEdgeDoesNotDependOnRoutesAndRoutePackagesAreIndependent(String from, String to) {
         noClasses()
                 .that()
                 .resideInAPackage("coterie.http." + from)
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("coterie.http." + to)
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void onlyTheLmdbEngineKnowsLmdb() {
+    void onlyLmdbPackageDependsOnLmdb() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("coterie.storage.lmdb..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("org.lmdbjava..")
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void replicationReachesStorageThroughItsPort() {
+    void replicationDoesNotDependOnStorageInternals() {
         noClasses()
                 .that(inModule("replication"))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
                         "coterie.storage.lmdb..", "coterie.storage.core..", "coterie.storage.log..")
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void onlyTheLogsCodecKnowsThatPaxosKeepsIt() {
+    void onlyPaxosPackagesDependOnPaxosImplementation() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -194,11 +194,11 @@ class ModulesTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("coterie.consensus.paxos..")
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void aNodeKnowsTheLogByItsPort() {
+    void onlyConsensusAndPaxosPackagesDependOnLogInternals() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -206,31 +206,31 @@ class ModulesTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("coterie.consensus.member..")
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void onlyTheTransportInsideReplicationKnowsVertxAndLogging() {
+    void replicationUsesVertxAndLoggingOnlyInTransport() {
         noClasses()
                 .that(inModule("replication"))
                 .and()
                 .resideOutsideOfPackage("coterie.replication.transport")
                 .should()
                 .dependOnClassesThat(VERTX.or(resideInAPackage("org.slf4j..")))
-                .check(product);
+                .check(productionClasses);
     }
 
     @Test
-    void noTwoPackagesNeedEachOther() {
-        slices().matching("coterie.(**)").should().beFreeOfCycles().check(all);
+    void packagesHaveNoDependencyCycles() {
+        slices().matching("coterie.(**)").should().beFreeOfCycles().check(allClasses);
     }
 
     @Test
-    void noPackageIsADrawerForOddThings() {
+    void noPackageHasCatchAllName() {
         noClasses()
                 .should()
                 .resideInAnyPackage("..util..", "..utils..", "..common..", "..misc..", "..helper..")
-                .check(all);
+                .check(allClasses);
     }
 
     @Test
@@ -239,7 +239,7 @@ class ModulesTest {
                 .that()
                 .resideInAPackage("coterie.replication.transport.message..")
                 .should(beSealedOrARecordOfASealedInterface())
-                .check(product);
+                .check(productionClasses);
     }
 
     /**
@@ -252,14 +252,14 @@ class ModulesTest {
             public void check(JavaClass item, ConditionEvents events) {
                 boolean implementedInterface =
                         item.isInterface() && !item.getAllSubclasses().isEmpty();
-                boolean message =
+                boolean isMessage =
                         item.getAllRawInterfaces().stream()
                                 .anyMatch(parent ->
                                         parent.getPackageName().equals(item.getPackageName()));
                 boolean allowed =
                         item.isInterface()
                                 ? !implementedInterface || item.reflect().isSealed()
-                                : !message
+                                : !isMessage
                                         || item.isRecord()
                                         || item.isEnum()
                                         || item.isAnonymousClass();

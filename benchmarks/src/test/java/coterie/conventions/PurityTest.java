@@ -26,21 +26,22 @@ import org.junit.jupiter.api.Test;
  * and the simulator. A run that reached past its parameters could not be replayed from its seed.
  */
 class PurityTest {
-    private static final String[] EDGES = {
+    private static final String[] IO_PACKAGES = {
         "coterie.storage.lmdb..", "coterie.replication.transport"
     };
 
-    private static final String ENGINE = "coterie.storage.core";
+    private static final String STORAGE_ENGINE_PACKAGE = "coterie.storage.core";
 
-    private static final String GUARDS =
+    private static final String ALLOWED_CONCURRENCY_TYPES =
             "java\\.util\\.concurrent\\."
                     + "(Concurrent.*|LinkedBlockingQueue|atomic\\..*|locks\\.(Reentrant|Stamped)Lock.*)";
 
-    private static final JavaClasses INNER = Repository.innerClasses();
+    private static final JavaClasses CORE_CLASSES = Repository.deterministicClasses();
 
     @Test
-    void noClockIsRead() {
-        inner().should()
+    void coreReadsNoSystemClock() {
+        noCoreClasses()
+                .should()
                 .callMethodWhere(calls(System.class, "currentTimeMillis|nanoTime"))
                 .orShould()
                 .callMethodWhere(
@@ -49,12 +50,13 @@ class PurityTest {
                 .orShould()
                 .dependOnClassesThat()
                 .haveFullyQualifiedName("java.util.Timer")
-                .check(INNER);
+                .check(CORE_CLASSES);
     }
 
     @Test
-    void nothingIsLeftToChance() {
-        inner().should()
+    void coreUsesNoUnseededRandomness() {
+        noCoreClasses()
+                .should()
                 .dependOnClassesThat(assignableTo(java.util.Random.class))
                 .orShould()
                 .callMethodWhere(calls(Math.class, "random"))
@@ -70,41 +72,44 @@ class PurityTest {
                 .callConstructor(java.util.SplittableRandom.class)
                 .orShould()
                 .callMethodWhere(calls(System.class, "identityHashCode"))
-                .check(INNER);
+                .check(CORE_CLASSES);
     }
 
     @Test
-    void noThreadLockOrExecutorIsTouched() {
-        inner().and()
-                .resideOutsideOfPackage(ENGINE)
+    void coreUsesNoThreadsLocksOrExecutors() {
+        noCoreClasses()
+                .and()
+                .resideOutsideOfPackage(STORAGE_ENGINE_PACKAGE)
                 .should()
-                .dependOnClassesThat(threads())
+                .dependOnClassesThat(concurrencyTypes())
                 .orShould()
                 .callMethodWhere(calls(Object.class, "wait|notify|notifyAll"))
-                .check(INNER);
+                .check(CORE_CLASSES);
         methods()
                 .that()
                 .areDeclaredInClassesThat()
-                .resideOutsideOfPackages(EDGES)
+                .resideOutsideOfPackages(IO_PACKAGES)
                 .should()
                 .notHaveModifier(JavaModifier.SYNCHRONIZED)
-                .check(INNER);
+                .check(CORE_CLASSES);
     }
 
     /** Others read what it writes, from their own threads; it guards that, and waits for nobody. */
     @Test
-    void theStorageEngineStartsNoThreadAndWaitsForNone() {
+    void storageEngineUsesNoThreadsOrExecutors() {
         noClasses()
                 .that()
-                .resideInAPackage(ENGINE)
+                .resideInAPackage(STORAGE_ENGINE_PACKAGE)
                 .should()
-                .dependOnClassesThat(threads().and(not(nameMatching(GUARDS))))
-                .check(INNER);
+                .dependOnClassesThat(
+                        concurrencyTypes().and(not(nameMatching(ALLOWED_CONCURRENCY_TYPES))))
+                .check(CORE_CLASSES);
     }
 
     @Test
-    void noFileSocketOrProcessIsReached() {
-        inner().and()
+    void coreUsesNoFilesSocketsOrProcesses() {
+        noCoreClasses()
+                .and()
                 .resideInAnyPackage(
                         "coterie.ring",
                         "coterie.consensus",
@@ -124,21 +129,21 @@ class PurityTest {
                 .dependOnClassesThat()
                 .haveNameMatching(
                         "java\\.io\\.(File.*|RandomAccessFile|Console)|java\\.lang\\.Process.*")
-                .check(INNER);
+                .check(CORE_CLASSES);
     }
 
     @Test
-    void nothingStaticChanges() {
+    void coreHasNoMutableStaticState() {
         fields().that()
                 .areStatic()
                 .and()
                 .areDeclaredInClassesThat()
-                .resideOutsideOfPackages(EDGES)
+                .resideOutsideOfPackages(IO_PACKAGES)
                 .should()
                 .beFinal()
                 .andShould()
-                .notHaveRawType(mutable())
-                .check(INNER);
+                .notHaveRawType(mutableTypes())
+                .check(CORE_CLASSES);
     }
 
     /**
@@ -146,19 +151,19 @@ class PurityTest {
      * reader to catch.
      */
     @Test
-    void noOrderOfHashesLeaks() {
-        inner().should().callMethodWhere(iteratesOverHashes()).check(INNER);
+    void coreDoesNotIterateOverHashMapsOrHashSets() {
+        noCoreClasses().should().callMethodWhere(iteratesInHashOrder()).check(CORE_CLASSES);
     }
 
-    private static GivenClassesConjunction inner() {
-        return noClasses().that().resideOutsideOfPackages(EDGES);
+    private static GivenClassesConjunction noCoreClasses() {
+        return noClasses().that().resideOutsideOfPackages(IO_PACKAGES);
     }
 
     private static DescribedPredicate<JavaCall<?>> calls(Class<?> owner, String methods) {
         return target(owner(name(owner.getName()))).and(target(nameMatching(methods)));
     }
 
-    private static DescribedPredicate<JavaCall<?>> iteratesOverHashes() {
+    private static DescribedPredicate<JavaCall<?>> iteratesInHashOrder() {
         return target(owner(nameMatching("java\\.util\\.Hash(Map|Set)")))
                 .and(
                         target(
@@ -166,7 +171,7 @@ class PurityTest {
                                         "entrySet|keySet|values|iterator|forEach|stream|toArray|removeIf|toString")));
     }
 
-    private static DescribedPredicate<JavaClass> threads() {
+    private static DescribedPredicate<JavaClass> concurrencyTypes() {
         return DescribedPredicate.describe(
                 "threads, locks or executors",
                 type -> {
@@ -180,7 +185,7 @@ class PurityTest {
                 });
     }
 
-    private static DescribedPredicate<JavaClass> mutable() {
+    private static DescribedPredicate<JavaClass> mutableTypes() {
         return DescribedPredicate.describe(
                 "mutable",
                 type -> {

@@ -51,7 +51,7 @@ final class Repository {
     }
 
     /** The classes of every module, without their tests. */
-    static JavaClasses productClasses() {
+    static JavaClasses mainClasses() {
         return new ClassFileImporter()
                 .importPaths(MODULES.stream().map(module -> directory(module, "classes")).toList());
     }
@@ -60,7 +60,7 @@ final class Repository {
      * The classes that no clock or chance of their own may touch, with those of the fixtures and
      * the simulator.
      */
-    static JavaClasses innerClasses() {
+    static JavaClasses deterministicClasses() {
         return new ClassFileImporter()
                 .importPaths(
                         directory("ring", "classes"),

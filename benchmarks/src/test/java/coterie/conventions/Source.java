@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param lines its text
  * @param types the classes, interfaces, records and enums that it declares
  * @param methods the methods that it declares
- * @param monitors its synchronized blocks
+ * @param synchronizedBlocks its synchronized blocks
  * @param references the qualified names that it may refer to, a superset of its dependencies
  * @param comments the lines of its comments, but for Javadoc
  */
@@ -41,14 +41,14 @@ record Source(
         String path,
         String packageName,
         List<String> lines,
-        List<Part> types,
-        List<Part> methods,
-        List<Part> monitors,
+        List<SourceElement> types,
+        List<SourceElement> methods,
+        List<SourceElement> synchronizedBlocks,
         Set<String> references,
-        List<Part> comments) {
+        List<SourceElement> comments) {
 
     /** Something in a source: where it begins, what it is called, and how many lines it takes. */
-    record Part(String path, long line, String name, long lines) {}
+    record SourceElement(String path, long line, String name, long lineCount) {}
 
     /** Text and characters first, so that what looks like a comment inside them is none. */
     private static final Pattern TOKEN =
@@ -83,21 +83,21 @@ record Source(
         Path file = Path.of(unit.getSourceFile().toUri());
         String path = Repository.ROOT.relativize(file).toString().replace('\\', '/');
         String text = Files.readString(file);
-        Parts parts = new Parts(path, unit, trees);
-        parts.scan(unit, null);
+        ElementCollector collector = new ElementCollector(path, unit, trees);
+        collector.scan(unit, null);
         return new Source(
                 path,
                 String.valueOf(unit.getPackageName()),
                 text.lines().toList(),
-                parts.types,
-                parts.methods,
-                parts.monitors,
-                parts.references(),
+                collector.types,
+                collector.methods,
+                collector.synchronizedBlocks,
+                collector.references(),
                 comments(path, text));
     }
 
-    private static List<Part> comments(String path, String text) {
-        List<Part> comments = new ArrayList<>();
+    private static List<SourceElement> comments(String path, String text) {
+        List<SourceElement> comments = new ArrayList<>();
         Matcher token = TOKEN.matcher(text);
         while (token.find()) {
             @Nullable String comment =
@@ -105,56 +105,59 @@ record Source(
             if (comment != null) {
                 long line = text.substring(0, token.start()).lines().count();
                 comment.lines()
-                        .map(each -> each.replaceAll("^\\s*/?\\*+/?|\\*/$", "").strip())
-                        .forEach(each -> comments.add(new Part(path, line, each, 1)));
+                        .map(commentLine ->
+                                commentLine.replaceAll("^\\s*/?\\*+/?|\\*/$", "").strip())
+                        .forEach(commentLine ->
+                                comments.add(new SourceElement(path, line, commentLine, 1)));
             }
         }
         return comments;
     }
 
     /** Collects what a source declares. */
-    private static final class Parts extends TreeScanner<@Nullable Void, @Nullable Void> {
+    private static final class ElementCollector
+            extends TreeScanner<@Nullable Void, @Nullable Void> {
         private final String path;
         private final CompilationUnitTree unit;
         private final Trees trees;
-        private final List<Part> types = new ArrayList<>();
-        private final List<Part> methods = new ArrayList<>();
-        private final List<Part> monitors = new ArrayList<>();
+        private final List<SourceElement> types = new ArrayList<>();
+        private final List<SourceElement> methods = new ArrayList<>();
+        private final List<SourceElement> synchronizedBlocks = new ArrayList<>();
         private final Set<String> simpleNames = new HashSet<>();
         private final Set<String> qualifiedNames = new HashSet<>();
 
-        Parts(String path, CompilationUnitTree unit, Trees trees) {
+        ElementCollector(String path, CompilationUnitTree unit, Trees trees) {
             this.path = path;
             this.unit = unit;
             this.trees = trees;
         }
 
         @Override
-        public @Nullable Void visitClass(ClassTree type, @Nullable Void none) {
-            types.add(part(type, type.getSimpleName().toString()));
+        public @Nullable Void visitClass(ClassTree type, @Nullable Void unused) {
+            types.add(element(type, type.getSimpleName().toString()));
             return super.visitClass(type, null);
         }
 
         @Override
-        public @Nullable Void visitMethod(MethodTree method, @Nullable Void none) {
-            methods.add(part(method, method.getName().toString()));
+        public @Nullable Void visitMethod(MethodTree method, @Nullable Void unused) {
+            methods.add(element(method, method.getName().toString()));
             return super.visitMethod(method, null);
         }
 
         @Override
-        public @Nullable Void visitSynchronized(SynchronizedTree block, @Nullable Void none) {
-            monitors.add(part(block, "synchronized"));
+        public @Nullable Void visitSynchronized(SynchronizedTree block, @Nullable Void unused) {
+            synchronizedBlocks.add(element(block, "synchronized"));
             return super.visitSynchronized(block, null);
         }
 
         @Override
-        public @Nullable Void visitIdentifier(IdentifierTree name, @Nullable Void none) {
+        public @Nullable Void visitIdentifier(IdentifierTree name, @Nullable Void unused) {
             simpleNames.add(name.getName().toString());
             return null;
         }
 
         @Override
-        public @Nullable Void visitMemberSelect(MemberSelectTree name, @Nullable Void none) {
+        public @Nullable Void visitMemberSelect(MemberSelectTree name, @Nullable Void unused) {
             if (name.getExpression() instanceof MemberSelectTree) {
                 qualifiedNames.add(name.toString());
             }
@@ -165,23 +168,23 @@ record Source(
          * A simple name that is neither declared nor imported may be a type of the same package.
          */
         private Set<String> references() {
-            Set<String> free = new HashSet<>(simpleNames);
-            types.forEach(type -> free.remove(type.name()));
+            Set<String> unresolved = new HashSet<>(simpleNames);
+            types.forEach(type -> unresolved.remove(type.name()));
             unit.getImports()
-                    .forEach(line ->
-                            free.remove(
-                                    ((MemberSelectTree) line.getQualifiedIdentifier())
+                    .forEach(importTree ->
+                            unresolved.remove(
+                                    ((MemberSelectTree) importTree.getQualifiedIdentifier())
                                             .getIdentifier()
                                             .toString()));
             Set<String> references = new HashSet<>(qualifiedNames);
-            free.forEach(name -> references.add(unit.getPackageName() + "." + name));
+            unresolved.forEach(name -> references.add(unit.getPackageName() + "." + name));
             return references;
         }
 
-        private Part part(Tree tree, String name) {
+        private SourceElement element(Tree tree, String name) {
             long first = lineOf(trees.getSourcePositions().getStartPosition(unit, tree));
             long last = lineOf(trees.getSourcePositions().getEndPosition(unit, tree));
-            return new Part(path, first, name, last - first + 1);
+            return new SourceElement(path, first, name, last - first + 1);
         }
 
         private long lineOf(long position) {

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 
 /** Keeps house in every Java source of the repository, tests included. */
 class TidyTest {
-    private static final int LINE_COLUMNS = 120;
-    private static final int METHOD_LINES = 70;
-    private static final int FILE_LINES = 800;
-    private static final int CYCLE_FILES = 15;
+    private static final int MAX_LINE_COLUMNS = 120;
+    private static final int MAX_METHOD_LINES = 70;
+    private static final int MAX_FILE_LINES = 800;
+    private static final int MAX_CYCLE_FILES = 15;
 
     /**
      * Whole words of a name in camel case: a Database may be, a Data may not. A data directory is
@@ -30,7 +30,7 @@ class TidyTest {
                     "(Manager|Helper|Utils?|Processor|Data(?!Directory)|Info|Impl)(?![a-z])");
 
     /** Written in halves, lest this file break its own rule. */
-    private static final Pattern LEFT_FOR_LATER =
+    private static final Pattern UNFINISHED_WORK_MARKER =
             Pattern.compile("\\b(TO" + "DO|FIX" + "ME|HA" + "CK)\\b");
 
     /**
@@ -44,7 +44,7 @@ class TidyTest {
 
     @Test
     void linesAreAtMost120Columns() {
-        assertThat(offences(text -> text.codePointCount(0, text.length()) > LINE_COLUMNS))
+        assertThat(violatingLines(text -> text.codePointCount(0, text.length()) > MAX_LINE_COLUMNS))
                 .isEmpty();
     }
 
@@ -52,7 +52,7 @@ class TidyTest {
     void filesAreAtMost800Lines() {
         assertThat(
                         SOURCES.stream()
-                                .filter(source -> source.lines().size() > FILE_LINES)
+                                .filter(source -> source.lines().size() > MAX_FILE_LINES)
                                 .map(source ->
                                         source.path() + ": " + source.lines().size() + " lines"))
                 .isEmpty();
@@ -63,50 +63,51 @@ class TidyTest {
         assertThat(
                         SOURCES.stream()
                                 .flatMap(source -> source.methods().stream())
-                                .filter(method -> method.lines() > METHOD_LINES))
+                                .filter(method -> method.lineCount() > MAX_METHOD_LINES))
                 .isEmpty();
     }
 
     /** Sources are read instead of classes, because the compiler inlines constants. */
     @Test
     void dependencyCyclesHaveAtMost15Files() {
-        Map<String, Set<String>> uses = new HashMap<>();
+        Map<String, Set<String>> dependencies = new HashMap<>();
         for (Source source : SOURCES) {
             if (source.path().contains("/src/main/") && !source.types().isEmpty()) {
                 String name = source.packageName() + "." + source.types().getFirst().name();
-                uses.put(name, new HashSet<>(source.references()));
+                dependencies.put(name, new HashSet<>(source.references()));
             }
         }
-        uses.values().forEach(used -> used.retainAll(uses.keySet()));
-        Map<String, Set<String>> reached = new HashMap<>();
-        uses.keySet().forEach(file -> reached.put(file, reachable(file, uses)));
+        dependencies.values().forEach(used -> used.retainAll(dependencies.keySet()));
+        Map<String, Set<String>> reachable = new HashMap<>();
+        dependencies.keySet().forEach(file -> reachable.put(file, reachable(file, dependencies)));
 
         assertThat(
-                        uses.keySet().stream()
+                        dependencies.keySet().stream()
                                 .map(file ->
-                                        reached.get(file).stream()
-                                                .filter(other -> reached.get(other).contains(file))
+                                        reachable.get(file).stream()
+                                                .filter(other ->
+                                                        reachable.get(other).contains(file))
                                                 .sorted()
                                                 .toList())
-                                .filter(cycle -> cycle.size() > CYCLE_FILES)
+                                .filter(cycle -> cycle.size() > MAX_CYCLE_FILES)
                                 .distinct())
                 .isEmpty();
     }
 
-    private static Set<String> reachable(String start, Map<String, Set<String>> uses) {
-        Set<String> reached = new HashSet<>();
-        Deque<String> open = new ArrayDeque<>(List.of(start));
-        while (!open.isEmpty()) {
-            String file = open.pop();
-            if (reached.add(file)) {
-                open.addAll(uses.get(file));
+    private static Set<String> reachable(String start, Map<String, Set<String>> dependencies) {
+        Set<String> reachable = new HashSet<>();
+        Deque<String> pending = new ArrayDeque<>(List.of(start));
+        while (!pending.isEmpty()) {
+            String file = pending.pop();
+            if (reachable.add(file)) {
+                pending.addAll(dependencies.get(file));
             }
         }
-        return reached;
+        return reachable;
     }
 
     @Test
-    void namesSayWhatATypeIs() {
+    void typeNamesContainNoVagueWords() {
         assertThat(
                         SOURCES.stream()
                                 .flatMap(source -> source.types().stream())
@@ -124,12 +125,12 @@ class TidyTest {
     }
 
     @Test
-    void nothingIsLeftForLater() {
-        assertThat(offences(text -> LEFT_FOR_LATER.matcher(text).find())).isEmpty();
+    void sourcesHaveNoUnfinishedWorkMarkers() {
+        assertThat(violatingLines(text -> UNFINISHED_WORK_MARKER.matcher(text).find())).isEmpty();
     }
 
     @Test
-    void theInnerCirclesHoldNoMonitor() {
+    void coreModulesHaveNoSynchronizedBlocks() {
         assertThat(
                         SOURCES.stream()
                                 .filter(source ->
@@ -138,12 +139,12 @@ class TidyTest {
                                                                 "(ring|consensus|storage|replication|simulator)/src/.*")
                                                 && !source.path()
                                                         .matches(".*/(lmdb|transport)/[^/]*"))
-                                .flatMap(source -> source.monitors().stream()))
+                                .flatMap(source -> source.synchronizedBlocks().stream()))
                 .isEmpty();
     }
 
     @Test
-    void everyPackageSaysWhatItIsForAndIsNullMarked() {
+    void everyPackageHasJavadocAndIsNullMarked() {
         Map<String, Boolean> marked = new HashMap<>();
         Set<String> packages = new TreeSet<>();
         for (Source source : SOURCES) {
@@ -158,20 +159,20 @@ class TidyTest {
         assertThat(packages).allMatch(name -> marked.getOrDefault(name, false));
     }
 
-    private interface Offence {
-        boolean in(String text);
+    private interface LineCheck {
+        boolean isViolatedBy(String text);
     }
 
-    private List<String> offences(Offence offence) {
-        List<String> found = new ArrayList<>();
+    private List<String> violatingLines(LineCheck check) {
+        List<String> violations = new ArrayList<>();
         for (Source source : SOURCES) {
             for (int line = 1; line <= source.lines().size(); line++) {
                 String text = source.lines().get(line - 1);
-                if (offence.in(text)) {
-                    found.add(source.path() + ":" + line + ": " + text.strip());
+                if (check.isViolatedBy(text)) {
+                    violations.add(source.path() + ":" + line + ": " + text.strip());
                 }
             }
         }
-        return found;
+        return violations;
     }
 }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Lays out help: the groups of commands, and the example and exit statuses of each command. */
 final class HelpText {
 
-    private static final List<String> LAST =
+    private static final List<String> TRAILING_SECTIONS =
             List.of(SECTION_KEY_EXIT_CODE_LIST_HEADING, SECTION_KEY_EXIT_CODE_LIST);
 
     private static final List<Group> GROUPS =
@@ -87,11 +87,11 @@ final class HelpText {
     }
 
     /** Completes the help of a command and of all below it. */
-    static void complete(CommandLine line) {
-        CommandSpec command = line.getCommandSpec();
+    static void addTrailingSections(CommandLine commandLine) {
+        CommandSpec command = commandLine.getCommandSpec();
         Map<String, String> statuses = new LinkedHashMap<>();
         for (ExitStatus status : ExitStatus.values()) {
-            if (status.isOf(command.name())) {
+            if (status.appliesTo(command.name())) {
                 statuses.put(String.valueOf(status.code()), status.meaning());
             }
         }
@@ -99,10 +99,10 @@ final class HelpText {
                 .footerHeading("%nExample: ")
                 .exitCodeListHeading("%nExit status:%n")
                 .exitCodeList(statuses);
-        List<String> sections = new ArrayList<>(line.getHelpSectionKeys());
-        sections.removeAll(LAST);
-        sections.addAll(LAST);
-        line.setHelpSectionKeys(sections);
-        line.getSubcommands().values().forEach(HelpText::complete);
+        List<String> sections = new ArrayList<>(commandLine.getHelpSectionKeys());
+        sections.removeAll(TRAILING_SECTIONS);
+        sections.addAll(TRAILING_SECTIONS);
+        commandLine.setHelpSectionKeys(sections);
+        commandLine.getSubcommands().values().forEach(HelpText::addTrailingSections);
     }
 }

@@ -90,10 +90,10 @@ public final class Main implements Runnable {
     private static final int USAGE = ExitStatus.USAGE.code();
     private static final int FAILED = ExitStatus.FAILED.code();
 
-    private static final int MAX_TYPOS = 2;
+    private static final int MAX_TYPO_DISTANCE = 2;
 
     /** The commands that go on whether or not anybody reads what they print. */
-    private static final Set<String> NODES = Set.of("serve", "dev");
+    private static final Set<String> NODE_COMMANDS = Set.of("serve", "dev");
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -110,15 +110,15 @@ public final class Main implements Runnable {
     public static void main(String[] args) throws IOException {
         // Numbers and names are the same on every machine, whatever digits it is set to.
         Locale.setDefault(Locale.ROOT);
-        String misread = misread(args);
-        if (misread != null) {
+        String garbled = findGarbledArgument(args);
+        if (garbled != null) {
             System.err.println(
                     "coterie: the argument '"
-                            + misread
+                            + garbled
                             + "' is not in UTF-8, or Java runs without a UTF-8 locale, such as LC_ALL=C.UTF-8");
             System.exit(USAGE);
         }
-        LockCommand.ownProcess();
+        LockCommand.enableProcessControl();
         int status = run(args);
         ApiClient.closeAll();
         System.exit(status);
@@ -128,25 +128,26 @@ public final class Main implements Runnable {
      * The first argument in which Java put something else for what it could not read, or null. It
      * says so nowhere, but the system knows what was typed.
      */
-    private static @Nullable String misread(String... args) throws IOException {
-        Path typed = Path.of("/proc/self/cmdline");
-        if (Arrays.stream(args).noneMatch(Main::isSuspect) || !Files.isReadable(typed)) {
+    private static @Nullable String findGarbledArgument(String... args) throws IOException {
+        Path cmdline = Path.of("/proc/self/cmdline");
+        if (Arrays.stream(args).noneMatch(Main::mayBeGarbled) || !Files.isReadable(cmdline)) {
             return null;
         }
         // Latin-1 has a character for each byte.
-        String[] all = Files.readString(typed, StandardCharsets.ISO_8859_1).split("\0", -1);
+        String[] rawArguments =
+                Files.readString(cmdline, StandardCharsets.ISO_8859_1).split("\0", -1);
         for (int i = 0; i < args.length; i++) {
-            byte[] read = args[i].getBytes(StandardCharsets.UTF_8);
-            if (isSuspect(args[i])
-                    && !new String(read, StandardCharsets.ISO_8859_1)
-                            .equals(all[all.length - 1 - args.length + i])) {
+            byte[] decoded = args[i].getBytes(StandardCharsets.UTF_8);
+            if (mayBeGarbled(args[i])
+                    && !new String(decoded, StandardCharsets.ISO_8859_1)
+                            .equals(rawArguments[rawArguments.length - 1 - args.length + i])) {
                 return args[i];
             }
         }
         return null;
     }
 
-    private static boolean isSuspect(String argument) {
+    private static boolean mayBeGarbled(String argument) {
         return argument.indexOf('?') >= 0 || argument.indexOf('\uFFFD') >= 0;
     }
 
@@ -156,7 +157,7 @@ public final class Main implements Runnable {
     }
 
     private static List<Object> subcommands() {
-        List<Object> own =
+        List<Object> builtIn =
                 List.of(
                         new ServeCommand(),
                         new DevCommand(),
@@ -197,7 +198,7 @@ public final class Main implements Runnable {
                         new TokenCommand(),
                         new HelpCommand(),
                         new VersionCommand());
-        List<Object> all = new ArrayList<>(own);
+        List<Object> all = new ArrayList<>(builtIn);
         ServiceLoader.load(Subcommand.class).forEach(all::add);
         return all;
     }
@@ -207,13 +208,13 @@ public final class Main implements Runnable {
         for (Object subcommand : subcommands) {
             commands.addSubcommand(commandLine(subcommand));
         }
-        ToolCommands.addMissing(commands);
-        HelpText.complete(commands);
+        ToolCommands.addPlaceholders(commands);
+        HelpText.addTrailingSections(commands);
         HelpText.groupCommands(commands);
         // An argument @FILE is a value of put, not a file of arguments.
         commands.setExpandAtFiles(false);
-        commands.setParameterExceptionHandler(Main::wrongUsage);
-        commands.setExecutionExceptionHandler(Main::failed);
+        commands.setParameterExceptionHandler(Main::onUsageError);
+        commands.setExecutionExceptionHandler(Main::onFailure);
         return commands;
     }
 
@@ -221,12 +222,14 @@ public final class Main implements Runnable {
     public static int run(String... args) {
         // picocli inspects each command by reflection, which is most of a short command's CPU time.
         List<Object> all = subcommands();
-        List<Object> named =
-                all.stream().filter(one -> args.length > 0 && name(one).equals(args[0])).toList();
-        CommandLine commands = commands(named.isEmpty() ? all : named);
+        List<Object> matching =
+                all.stream()
+                        .filter(subcommand -> args.length > 0 && name(subcommand).equals(args[0]))
+                        .toList();
+        CommandLine commands = commands(matching.isEmpty() ? all : matching);
         int status = commands.execute(args);
-        boolean isNode = args.length > 0 && NODES.contains(args[0]);
-        return status == 0 && !isNode ? printed(commands) : status;
+        boolean isNode = args.length > 0 && NODE_COMMANDS.contains(args[0]);
+        return status == 0 && !isNode ? checkOutput(commands) : status;
     }
 
     private static String name(Object command) {
@@ -234,23 +237,24 @@ public final class Main implements Runnable {
     }
 
     private static CommandLine commandLine(Object command) {
-        CommandLine line = new CommandLine(command);
+        CommandLine commandLine = new CommandLine(command);
         switch (command) {
-            case DevCommand _ -> NodeRuntime.addSettings(line, false);
+            case DevCommand _ -> NodeRuntime.addSettings(commandLine, false);
             case ServeCommand _, ConfigCommand.Check _, ConfigCommand.Print _ ->
-                    NodeRuntime.addSettings(line, true);
+                    NodeRuntime.addSettings(commandLine, true);
             case ConfigCommand _ ->
-                    line.addSubcommand("check", commandLine(new ConfigCommand.Check()))
+                    commandLine
+                            .addSubcommand("check", commandLine(new ConfigCommand.Check()))
                             .addSubcommand("print", commandLine(new ConfigCommand.Print()));
             default -> {}
         }
-        return line;
+        return commandLine;
     }
 
     /** Whether all that was printed has arrived, also where no command looked. */
-    private static int printed(CommandLine commands) {
+    private static int checkOutput(CommandLine commands) {
         try {
-            StandardOutput.check();
+            StandardOutput.requireNoWriteError();
             return 0;
         } catch (ProblemException e) {
             commands.getErr().println(e.getMessage());
@@ -258,28 +262,31 @@ public final class Main implements Runnable {
         }
     }
 
-    private static int wrongUsage(ParameterException e, String[] args) {
-        CommandLine line = e.getCommandLine();
-        PrintWriter err = line.getErr();
+    private static int onUsageError(ParameterException e, String[] args) {
+        CommandLine commandLine = e.getCommandLine();
+        PrintWriter err = commandLine.getErr();
         String unknown =
                 e instanceof UnmatchedArgumentException unmatched
                                 && !unmatched.getUnmatched().isEmpty()
                         ? unmatched.getUnmatched().getFirst()
                         : "";
         if (unknown.startsWith("--")) {
-            err.println("coterie: " + unknownOption(line, unknown.split("=", 2)[0]));
+            err.println("coterie: " + unknownOption(commandLine, unknown.split("=", 2)[0]));
             return USAGE;
         }
         boolean isCommand =
-                !unknown.isEmpty() && !unknown.startsWith("-") && !line.getSubcommands().isEmpty();
-        err.println("coterie: " + (isCommand ? unknownCommand(line, unknown) : e.getMessage()));
-        err.println("Try 'coterie " + path(line) + "--help'.");
+                !unknown.isEmpty()
+                        && !unknown.startsWith("-")
+                        && !commandLine.getSubcommands().isEmpty();
+        err.println(
+                "coterie: " + (isCommand ? unknownCommand(commandLine, unknown) : e.getMessage()));
+        err.println("Try 'coterie " + path(commandLine) + "--help'.");
         return USAGE;
     }
 
-    private static String unknownOption(CommandLine line, String flag) {
+    private static String unknownOption(CommandLine commandLine, String flag) {
         List<String> known = new ArrayList<>();
-        for (OptionSpec option : line.getCommandSpec().options()) {
+        for (OptionSpec option : commandLine.getCommandSpec().options()) {
             if (!option.hidden()) {
                 known.addAll(List.of(option.names()));
             }
@@ -288,22 +295,26 @@ public final class Main implements Runnable {
                 .formatted(flag, SettingSources.nearestFlag(flag, known));
     }
 
-    private static String unknownCommand(CommandLine line, String name) {
-        String nearest = NameSuggester.to(name, List.copyOf(line.getSubcommands().keySet()));
-        boolean isTypo = NameSuggester.distance(name, nearest) <= MAX_TYPOS;
+    private static String unknownCommand(CommandLine commandLine, String name) {
+        String nearest =
+                NameSuggester.nearest(name, List.copyOf(commandLine.getSubcommands().keySet()));
+        boolean isTypo = NameSuggester.distance(name, nearest) <= MAX_TYPO_DISTANCE;
         return "unknown command '"
                 + name
                 + "'"
                 + (isTypo ? "; did you mean '" + nearest + "'?" : "");
     }
 
-    private static String path(CommandLine line) {
-        return line.getParent() == null ? "" : path(line.getParent()) + line.getCommandName() + " ";
+    private static String path(CommandLine commandLine) {
+        return commandLine.getParent() == null
+                ? ""
+                : path(commandLine.getParent()) + commandLine.getCommandName() + " ";
     }
 
-    private static int failed(Exception e, CommandLine line, ParseResult parsed) throws Exception {
+    private static int onFailure(Exception e, CommandLine commandLine, ParseResult parsed)
+            throws Exception {
         Logging.flush();
-        PrintWriter err = line.getErr();
+        PrintWriter err = commandLine.getErr();
         switch (e) {
             case ProblemException problem -> err.println(problem.getMessage());
             case UnreachableException unreachable ->
@@ -321,7 +332,7 @@ public final class Main implements Runnable {
             case InvalidSettingException invalid -> {
                 String.valueOf(invalid.getMessage())
                         .lines()
-                        .forEach(mistake -> err.println("coterie: " + mistake));
+                        .forEach(error -> err.println("coterie: " + error));
                 return USAGE;
             }
             default -> throw e;

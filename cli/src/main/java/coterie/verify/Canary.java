@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 public final class Canary {
 
     private static final int WORKERS = 8;
-    private static final String NO_WRITE = "no write succeeded";
+    private static final String NO_WRITE_REASON = "no write succeeded";
 
     /** Few, so that writers meet. */
     private static final int STRONG_KEYS = 2;
@@ -59,19 +59,19 @@ public final class Canary {
 
     private final Coterie client;
     private final String bucket;
-    private final String run = UUID.randomUUID().toString().substring(0, 8);
-    private final Bucket<Set<Long>> sets;
-    private final Bucket<ChainChecker.Link> strict;
-    private final StrongBucket<ChainChecker.Link> strong;
-    private final List<ChainChecker> strictKeys = chains("strict", WORKERS);
-    private final List<ChainChecker> strongKeys;
-    private final Map<String, Set<Long>> acknowledged = new ConcurrentSkipListMap<>();
-    private final AtomicLong numbers = new AtomicLong();
-    private final VerificationResults findings;
-    private final @Nullable MapChecker maps;
+    private final String runId = UUID.randomUUID().toString().substring(0, 8);
+    private final Bucket<Set<Long>> setBucket;
+    private final Bucket<ChainChecker.Link> strictBucket;
+    private final StrongBucket<ChainChecker.Link> strongBucket;
+    private final List<ChainChecker> strictChains = newChains("strict", WORKERS);
+    private final List<ChainChecker> strongChains;
+    private final Map<String, Set<Long>> acknowledgedByKey = new ConcurrentSkipListMap<>();
+    private final AtomicLong nextNumber = new AtomicLong();
+    private final VerificationResults results;
+    private final @Nullable MapChecker mapChecker;
 
     /** None, or that of the ordinary keys and then perhaps that of the strong keys. */
-    private final List<FeedCopy> copies = new ArrayList<>();
+    private final List<FeedCopy> feedCopies = new ArrayList<>();
 
     /**
      * @param bucket one that keeps siblings
@@ -86,152 +86,159 @@ public final class Canary {
             Coterie client, String bucket, boolean withStrong, boolean withFeed, boolean withMaps) {
         this.client = client;
         this.bucket = bucket;
-        this.sets = sets(client);
-        this.strict =
+        this.setBucket = numberSetBucket(client);
+        this.strictBucket =
                 client.with("Coterie-Quorum", "strict")
                         .with("Coterie-R", "quorum")
                         .with("Coterie-W", "quorum")
                         .bucket(
                                 bucket,
                                 Codec.json(ChainChecker.Link.class),
-                                ChainChecker.Link::later);
-        this.strong = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
-        this.strongKeys = chains("strong", withStrong ? STRONG_KEYS : 0);
-        Set<Guarantee> checked = EnumSet.allOf(Guarantee.class);
+                                ChainChecker.Link::newerOf);
+        this.strongBucket = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
+        this.strongChains = newChains("strong", withStrong ? STRONG_KEYS : 0);
+        Set<Guarantee> guarantees = EnumSet.allOf(Guarantee.class);
         if (!withStrong) {
-            checked.remove(Guarantee.LINEARIZABLE);
+            guarantees.remove(Guarantee.LINEARIZABLE);
         }
-        this.maps = withMaps ? new MapChecker(client, bucket, run + "-map-") : null;
+        this.mapChecker = withMaps ? new MapChecker(client, bucket, runId + "-map-") : null;
         if (!withMaps) {
-            checked.remove(Guarantee.MERGED);
+            guarantees.remove(Guarantee.MAP_UPDATES_MERGED);
         }
         if (withFeed) {
             Codec<byte[]> raw = Codec.BYTES;
-            BlockingBucket<byte[]> ordinary =
+            BlockingBucket<byte[]> ordinaryKeys =
                     client.with("Coterie-Consistency", "session")
-                            .bucket(bucket, raw, (one, _) -> one)
+                            .bucket(bucket, raw, (first, _) -> first)
                             .blocking();
-            copies.add(new FeedCopy(ordinary::changes, ordinary::get, run));
+            feedCopies.add(new FeedCopy(ordinaryKeys::changes, ordinaryKeys::get, runId));
             if (withStrong) {
-                BlockingStrongBucket<byte[]> registers =
+                BlockingStrongBucket<byte[]> strongKeys =
                         client.strongBucket(bucket, raw).blocking();
-                copies.add(new FeedCopy(registers::changes, registers::get, run));
+                feedCopies.add(new FeedCopy(strongKeys::changes, strongKeys::get, runId));
             }
         } else {
-            checked.remove(Guarantee.COPIED);
+            guarantees.remove(Guarantee.FEED_COMPLETE);
         }
-        this.findings = new VerificationResults(checked);
+        this.results = new VerificationResults(guarantees);
     }
 
-    private Bucket<Set<Long>> sets(Coterie by) {
-        return by.bucket(bucket, Codec.json(new TypeReference<Set<Long>>() {}), Canary::union);
+    private Bucket<Set<Long>> numberSetBucket(Coterie client) {
+        return client.bucket(bucket, Codec.json(new TypeReference<Set<Long>>() {}), Canary::union);
     }
 
-    private static Set<Long> union(Set<Long> one, Set<Long> other) {
-        Set<Long> both = new TreeSet<>(one);
-        both.addAll(other);
-        return both;
+    private static Set<Long> union(Set<Long> first, Set<Long> second) {
+        Set<Long> union = new TreeSet<>(first);
+        union.addAll(second);
+        return union;
     }
 
-    private List<ChainChecker> chains(String kind, int count) {
+    private List<ChainChecker> newChains(String kind, int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new ChainChecker(run + "-" + kind + "-" + i))
+                .mapToObj(i -> new ChainChecker(runId + "-" + kind + "-" + i))
                 .toList();
     }
 
     /** What is found so far. */
-    public VerificationResults findings() {
-        return findings;
+    public VerificationResults results() {
+        return results;
     }
 
     /**
      * Takes at most so many steps a second, of one or two requests each, for as long as it is to go
      * on.
      */
-    public void load(int rate, BooleanSupplier goesOn) {
+    public void runLoad(int rate, BooleanSupplier shouldContinue) {
         long stepNanos = WORKERS * 1_000_000_000L / rate;
-        CompletableFuture<Void> consumer =
+        CompletableFuture<Void> feedReader =
                 CompletableFuture.runAsync(
                         () -> {
-                            while (!copies.isEmpty() && goesOn.getAsBoolean()) {
-                                copies.forEach(copy -> failureOf(copy::advance));
+                            while (!feedCopies.isEmpty() && shouldContinue.getAsBoolean()) {
+                                feedCopies.forEach(copy -> runCatchingFailure(copy::applyNextPage));
                                 pauseUntil(System.nanoTime() + 100_000_000L);
                             }
                         },
                         Thread::startVirtualThread);
         inParallel(
-                strictKeys,
-                own -> {
-                    while (goesOn.getAsBoolean()) {
-                        long next = System.nanoTime() + stepNanos;
-                        var _ = failureOf(() -> step(own));
-                        pauseUntil(next);
+                strictChains,
+                ownChain -> {
+                    while (shouldContinue.getAsBoolean()) {
+                        long nextStepNanos = System.nanoTime() + stepNanos;
+                        var _ = runCatchingFailure(() -> step(ownChain));
+                        pauseUntil(nextStepNanos);
                     }
                 });
-        consumer.join();
+        feedReader.join();
     }
 
-    private void step(ChainChecker own) {
+    private void step(ChainChecker ownChain) {
         RandomGenerator random = ThreadLocalRandom.current();
-        if (maps != null && random.nextInt(4) == 0) {
-            maps.step();
+        if (mapChecker != null && random.nextInt(4) == 0) {
+            mapChecker.step();
             return;
         }
-        switch (random.nextInt(strongKeys.isEmpty() ? 3 : 5)) {
+        switch (random.nextInt(strongChains.isEmpty() ? 3 : 5)) {
             case 0 -> addNumber();
-            case 1 -> writeStrict(own);
-            case 2 -> readStrict(strictKeys.get(random.nextInt(WORKERS)));
-            case 3 -> compareAndSet(strongKeys.get(random.nextInt(STRONG_KEYS)));
-            default -> readStrong(strongKeys.get(random.nextInt(STRONG_KEYS)));
+            case 1 -> writeStrict(ownChain);
+            case 2 -> readStrict(strictChains.get(random.nextInt(WORKERS)));
+            case 3 -> compareAndSet(strongChains.get(random.nextInt(STRONG_KEYS)));
+            default -> readStrong(strongChains.get(random.nextInt(STRONG_KEYS)));
         }
     }
 
     private void addNumber() {
-        long number = numbers.getAndIncrement();
-        String key = run + "-set-" + number / SET_SIZE;
-        Set<Long> sure = acknowledged.computeIfAbsent(key, _ -> ConcurrentHashMap.newKeySet());
-        sets.update(key, held -> union(held.orElse(Set.of()), Set.of(number))).join();
-        sure.add(number);
+        long number = nextNumber.getAndIncrement();
+        String key = runId + "-set-" + number / SET_SIZE;
+        Set<Long> acknowledgedNumbers =
+                acknowledgedByKey.computeIfAbsent(key, _ -> ConcurrentHashMap.newKeySet());
+        setBucket.update(key, current -> union(current.orElse(Set.of()), Set.of(number))).join();
+        acknowledgedNumbers.add(number);
     }
 
     private Versioned<ChainChecker.Link> readStrict(ChainChecker chain) {
-        return read(Guarantee.FRESH, chain, strict::get);
+        return read(Guarantee.NO_STALE_READS, chain, strictBucket::get);
     }
 
     private Versioned<ChainChecker.Link> readStrong(ChainChecker chain) {
-        return read(Guarantee.LINEARIZABLE, chain, strong::get);
+        return read(Guarantee.LINEARIZABLE, chain, strongBucket::get);
     }
 
     private Versioned<ChainChecker.Link> read(
-            Guarantee promise,
+            Guarantee guarantee,
             ChainChecker chain,
             Function<String, CompletableFuture<Versioned<ChainChecker.Link>>> get) {
-        long known = chain.known();
+        long knownPosition = chain.knownPosition();
         Versioned<ChainChecker.Link> read = get.apply(chain.key()).join();
-        findings.checked(promise, chain.read(known, read.value().orElse(ChainChecker.Link.NONE)));
+        results.recordCheck(
+                guarantee,
+                chain.checkRead(knownPosition, read.value().orElse(ChainChecker.Link.NONE)));
         return read;
     }
 
     private void writeStrict(ChainChecker chain) {
         Versioned<ChainChecker.Link> read = readStrict(chain);
-        long known = chain.known();
-        ChainChecker.Link link = chain.beginNext();
-        strict.put(read, link).join();
-        findings.checked(Guarantee.FRESH, chain.written(known, link));
+        long knownPosition = chain.knownPosition();
+        ChainChecker.Link link = chain.beginNextWrite();
+        strictBucket.put(read, link).join();
+        results.recordCheck(
+                Guarantee.NO_STALE_READS, chain.checkAcknowledgedWrite(knownPosition, link));
     }
 
     private void compareAndSet(ChainChecker chain) {
         Versioned<ChainChecker.Link> read = readStrong(chain);
-        long known = chain.known();
+        long knownPosition = chain.knownPosition();
         ChainChecker.Link link =
-                chain.begin(read.value().orElse(ChainChecker.Link.NONE).place() + 1);
-        CoterieException failure = failureOf(() -> strong.put(read, link).join());
+                chain.beginWrite(read.value().orElse(ChainChecker.Link.NONE).place() + 1);
+        CoterieException failure = runCatchingFailure(() -> strongBucket.put(read, link).join());
         if (failure == null) {
-            findings.checked(Guarantee.LINEARIZABLE, chain.written(known, link));
+            results.recordCheck(
+                    Guarantee.LINEARIZABLE, chain.checkAcknowledgedWrite(knownPosition, link));
         } else if (!failure.mayHaveApplied()) {
-            findings.checked(
+            results.recordCheck(
                     Guarantee.LINEARIZABLE,
-                    failure.status() == 412 ? chain.lost(link) : chain.rejected(link));
+                    failure.status() == 412
+                            ? chain.checkConflictingWrite(link)
+                            : chain.checkRejectedWrite(link));
         }
     }
 
@@ -239,28 +246,33 @@ public final class Canary {
      * Reads every key once more, waiting so long for hints and absent replicas. The keys are
      * deleted if all is well.
      */
-    public VerificationResults conclude(Duration timeout) {
+    public VerificationResults runFinalChecks(Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
-        Coterie ofAll = client.with("Coterie-Quorum", "strict").with("Coterie-R", "all");
+        Coterie readAllClient = client.with("Coterie-Quorum", "strict").with("Coterie-R", "all");
         List<String> keys =
                 Stream.of(
-                                acknowledged.keySet().stream(),
-                                strictKeys.stream().map(ChainChecker::key),
-                                Stream.ofNullable(maps).flatMap(one -> one.keys().stream()))
+                                acknowledgedByKey.keySet().stream(),
+                                strictChains.stream().map(ChainChecker::key),
+                                Stream.ofNullable(mapChecker)
+                                        .flatMap(checker -> checker.keys().stream()))
                         .flatMap(Function.identity())
                         .toList();
         // Before any read, which would repair what the cluster has not.
-        inParallel(keys, key -> eventually(Guarantee.CONVERGENT, deadline, () -> difference(key)));
         inParallel(
-                acknowledged.entrySet(),
+                keys,
+                key ->
+                        checkEventually(
+                                Guarantee.CONVERGENT, deadline, () -> replicaDifference(key)));
+        inParallel(
+                acknowledgedByKey.entrySet(),
                 set ->
-                        eventually(
+                        checkEventually(
                                 Guarantee.DURABLE,
                                 deadline,
                                 () -> {
                                     Set<Long> lost = new TreeSet<>(set.getValue());
                                     lost.removeAll(
-                                            sets(ofAll)
+                                            numberSetBucket(readAllClient)
                                                     .get(set.getKey())
                                                     .join()
                                                     .value()
@@ -268,70 +280,77 @@ public final class Canary {
                                     return lost.isEmpty() ? null : set.getKey() + " lacks " + lost;
                                 }));
         inParallel(
-                strictKeys,
+                strictChains,
                 chain ->
-                        eventually(
-                                Guarantee.FRESH,
+                        checkEventually(
+                                Guarantee.NO_STALE_READS,
                                 deadline,
                                 () -> {
                                     readStrict(chain);
                                     return null;
                                 }));
         inParallel(
-                strongKeys,
+                strongChains,
                 chain ->
-                        eventually(
+                        checkEventually(
                                 Guarantee.LINEARIZABLE,
                                 deadline,
                                 () -> {
                                     readStrong(chain);
                                     return null;
                                 }));
-        checkCopies(keys, deadline);
+        checkFeedCopies(keys, deadline);
         checkMaps(deadline);
-        if (acknowledged.values().stream().allMatch(Set::isEmpty)) {
-            findings.unchecked(Guarantee.DURABLE, NO_WRITE);
+        if (acknowledgedByKey.values().stream().allMatch(Set::isEmpty)) {
+            results.recordSkippedCheck(Guarantee.DURABLE, NO_WRITE_REASON);
         }
-        requireWrites(Guarantee.FRESH, strictKeys);
-        requireWrites(Guarantee.LINEARIZABLE, strongKeys);
-        if (findings.areGood()) {
+        skipCheckIfNoWrites(Guarantee.NO_STALE_READS, strictChains);
+        skipCheckIfNoWrites(Guarantee.LINEARIZABLE, strongChains);
+        if (results.hasPassed()) {
             inParallel(
                     keys,
                     key ->
-                            failureOf(() ->
+                            runCatchingFailure(() ->
                                     client.send(Request.of("DELETE", path(key)))
                                             .join()
                                             .successful()));
-            inParallel(strongKeys, chain -> failureOf(() -> strong.delete(chain.key()).join()));
+            inParallel(
+                    strongChains,
+                    chain -> runCatchingFailure(() -> strongBucket.delete(chain.key()).join()));
         }
-        return findings;
+        return results;
     }
 
     private void checkMaps(long deadline) {
-        MapChecker checker = maps;
+        MapChecker checker = mapChecker;
         if (checker != null) {
             inParallel(
                     checker.keys(),
-                    key -> eventually(Guarantee.MERGED, deadline, () -> checker.violation(key)));
+                    key ->
+                            checkEventually(
+                                    Guarantee.MAP_UPDATES_MERGED,
+                                    deadline,
+                                    () -> checker.findViolation(key)));
             if (!checker.hasWritten()) {
-                findings.unchecked(Guarantee.MERGED, NO_WRITE);
+                results.recordSkippedCheck(Guarantee.MAP_UPDATES_MERGED, NO_WRITE_REASON);
             }
         }
     }
 
-    private void checkCopies(List<String> ordinaryKeys, long deadline) {
-        for (int i = 0; i < copies.size(); i++) {
-            FeedCopy copy = copies.get(i);
+    private void checkFeedCopies(List<String> ordinaryKeys, long deadline) {
+        for (int i = 0; i < feedCopies.size(); i++) {
+            FeedCopy copy = feedCopies.get(i);
             for (String key :
-                    i == 0 ? ordinaryKeys : strongKeys.stream().map(ChainChecker::key).toList()) {
-                eventually(Guarantee.COPIED, deadline, () -> copy.difference(key));
+                    i == 0 ? ordinaryKeys : strongChains.stream().map(ChainChecker::key).toList()) {
+                checkEventually(
+                        Guarantee.FEED_COMPLETE, deadline, () -> copy.describeDifference(key));
             }
         }
     }
 
-    private void requireWrites(Guarantee promise, List<ChainChecker> chains) {
-        if (!chains.isEmpty() && chains.stream().allMatch(chain -> chain.known() == 0)) {
-            findings.unchecked(promise, NO_WRITE);
+    private void skipCheckIfNoWrites(Guarantee guarantee, List<ChainChecker> chains) {
+        if (!chains.isEmpty() && chains.stream().allMatch(chain -> chain.knownPosition() == 0)) {
+            results.recordSkippedCheck(guarantee, NO_WRITE_REASON);
         }
     }
 
@@ -340,9 +359,9 @@ public final class Canary {
     }
 
     /** What each primary holds, or null where all hold the same. */
-    private @Nullable String difference(String key) {
-        Map<String, List<String>> held = new TreeMap<>();
-        JsonNode list =
+    private @Nullable String replicaDifference(String key) {
+        Map<String, List<String>> versionsByReplica = new TreeMap<>();
+        JsonNode preferenceList =
                 client.send(
                                 Request.of(
                                         "GET",
@@ -353,19 +372,21 @@ public final class Canary {
                         .join()
                         .successful()
                         .json();
-        for (JsonNode replica : list.path("primaries")) {
-            Response own =
+        for (JsonNode replica : preferenceList.path("primaries")) {
+            Response response =
                     client.send(
                                     Request.of("GET", path(key) + "?replica=" + replica.asText())
                                             .with("Accept", "application/vnd.coterie.object+json"))
                             .join();
-            held.put(
+            versionsByReplica.put(
                     replica.asText(),
-                    own.status() == 404 ? List.of() : versionsOf(own.successful().json()));
+                    response.status() == 404
+                            ? List.of()
+                            : versionsOf(response.successful().json()));
         }
-        return Set.copyOf(held.values()).size() == 1
+        return Set.copyOf(versionsByReplica.values()).size() == 1
                 ? null
-                : key + " still has the versions " + held;
+                : key + " still has the versions " + versionsByReplica;
     }
 
     /** A map shows one dot for all its entries, so its value counts too. */
@@ -383,24 +404,25 @@ public final class Canary {
     }
 
     /** Checks until there is no breach or the time is up, and once in any case. */
-    private void eventually(Guarantee promise, long deadline, Supplier<@Nullable String> check) {
+    private void checkEventually(
+            Guarantee guarantee, long deadline, Supplier<@Nullable String> check) {
         while (true) {
-            boolean isLast = System.nanoTime() - deadline >= 0;
-            AtomicReference<@Nullable String> breach = new AtomicReference<>();
-            CoterieException failure = failureOf(() -> breach.set(check.get()));
-            if (failure == null && (isLast || breach.get() == null)) {
-                findings.checked(promise, breach.get());
+            boolean isLastAttempt = System.nanoTime() - deadline >= 0;
+            AtomicReference<@Nullable String> violation = new AtomicReference<>();
+            CoterieException failure = runCatchingFailure(() -> violation.set(check.get()));
+            if (failure == null && (isLastAttempt || violation.get() == null)) {
+                results.recordCheck(guarantee, violation.get());
                 return;
             }
-            if (failure != null && isLast) {
-                findings.unchecked(promise, String.valueOf(failure.getMessage()));
+            if (failure != null && isLastAttempt) {
+                results.recordSkippedCheck(guarantee, String.valueOf(failure.getMessage()));
                 return;
             }
             pauseUntil(System.nanoTime() + 250_000_000L);
         }
     }
 
-    private @Nullable CoterieException failureOf(Runnable requests) {
+    private @Nullable CoterieException runCatchingFailure(Runnable requests) {
         try {
             requests.run();
             return null;
@@ -410,7 +432,7 @@ public final class Canary {
                 throw e;
             }
             if (failure.status() != 412) {
-                findings.failed(failure.code());
+                results.recordFailedRequest(failure.code());
             }
             return failure;
         }

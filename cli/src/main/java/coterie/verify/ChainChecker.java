@@ -23,17 +23,17 @@ final class ChainChecker {
     record Link(long place, int write) {
         static final Link NONE = new Link(0, 0);
 
-        Link later(Link other) {
+        Link newerOf(Link other) {
             return other.place > place ? other : this;
         }
     }
 
     private final String key;
-    private final Set<Link> possible = new HashSet<>(Set.of(Link.NONE));
-    private final Map<Long, Link> certain = new HashMap<>();
-    private final Map<Long, Integer> triesByPlace = new HashMap<>();
-    private long known;
-    private int writes;
+    private final Set<Link> possibleLinks = new HashSet<>(Set.of(Link.NONE));
+    private final Map<Long, Link> confirmedLinks = new HashMap<>();
+    private final Map<Long, Integer> attemptsByPosition = new HashMap<>();
+    private long knownPosition;
+    private int writeCount;
 
     ChainChecker(String key) {
         this.key = key;
@@ -44,59 +44,64 @@ final class ChainChecker {
     }
 
     /** The last place that some answer has shown; to be asked before a request is sent. */
-    synchronized long known() {
-        return known;
+    synchronized long knownPosition() {
+        return knownPosition;
     }
 
     /** A write for that place is about to be sent. */
-    synchronized Link begin(long place) {
-        Link link = new Link(place, ++writes);
-        possible.add(link);
-        triesByPlace.merge(place, 1, Integer::sum);
+    synchronized Link beginWrite(long position) {
+        Link link = new Link(position, ++writeCount);
+        possibleLinks.add(link);
+        attemptsByPosition.merge(position, 1, Integer::sum);
         return link;
     }
 
     /** The same for the next place, where the key has a single writer. */
-    synchronized Link beginNext() {
-        return begin(writes + 1L);
+    synchronized Link beginNextWrite() {
+        return beginWrite(writeCount + 1L);
     }
 
-    synchronized @Nullable String read(long knownBefore, Link link) {
-        if (!possible.contains(link)) {
+    synchronized @Nullable String checkRead(long positionKnownAtStart, Link link) {
+        if (!possibleLinks.contains(link)) {
             return key + " has " + link + ", which no client wrote or whose write was rejected";
         }
-        Link other = certain.putIfAbsent(link.place(), link);
-        known = Math.max(known, link.place());
+        Link other = confirmedLinks.putIfAbsent(link.place(), link);
+        knownPosition = Math.max(knownPosition, link.place());
         if (other != null && !other.equals(link)) {
             return key + " has had both " + other + " and " + link;
         }
-        return link.place() < knownBefore
-                ? key + " returned " + link + " after position " + knownBefore + " was known"
+        return link.place() < positionKnownAtStart
+                ? key
+                        + " returned "
+                        + link
+                        + " after position "
+                        + positionKnownAtStart
+                        + " was known"
                 : null;
     }
 
-    synchronized @Nullable String written(long knownBefore, Link link) {
-        String breach = read(knownBefore, link);
-        return breach == null && link.place() == knownBefore
+    synchronized @Nullable String checkAcknowledgedWrite(long positionKnownAtStart, Link link) {
+        String violation = checkRead(positionKnownAtStart, link);
+        return violation == null && link.place() == positionKnownAtStart
                 ? key + " accepted " + link + " after that position was known to be taken"
-                : breach;
+                : violation;
     }
 
     /** The cluster says that the write has not taken effect, and never will. */
-    synchronized @Nullable String rejected(Link link) {
-        possible.remove(link);
-        triesByPlace.merge(link.place(), -1, Integer::sum);
-        return link.equals(certain.get(link.place()))
+    synchronized @Nullable String checkRejectedWrite(Link link) {
+        possibleLinks.remove(link);
+        attemptsByPosition.merge(link.place(), -1, Integer::sum);
+        return link.equals(confirmedLinks.get(link.place()))
                 ? key + " rejected " + link + ", which was later read"
                 : null;
     }
 
     /** The same, since another write has taken the place. */
-    synchronized @Nullable String lost(Link link) {
-        String breach = rejected(link);
-        known = Math.max(known, link.place());
-        return triesByPlace.getOrDefault(link.place(), 0) == 0
+    synchronized @Nullable String checkConflictingWrite(Link link) {
+        String violation = checkRejectedWrite(link);
+        knownPosition = Math.max(knownPosition, link.place());
+        return attemptsByPosition.getOrDefault(link.place(), 0) == 0
                 ? key + " rejected " + link + ", although no other write can have its position"
-                : breach;
+                : violation;
     }
 }

@@ -13,24 +13,24 @@ import org.jspecify.annotations.Nullable;
 
 /** A copy of the keys with a prefix, built from a change feed alone. Not thread-safe. */
 final class FeedCopy {
-    private final BiFunction<String, ChangeOptions, ChangePage<byte[]>> feed;
-    private final Function<String, Versioned<byte[]>> bucket;
+    private final BiFunction<String, ChangeOptions, ChangePage<byte[]>> readFeed;
+    private final Function<String, Versioned<byte[]>> readKey;
     private final ChangeOptions options;
     private final Map<String, String> versions = new TreeMap<>();
     private String cursor = ChangePage.START;
 
     FeedCopy(
-            BiFunction<String, ChangeOptions, ChangePage<byte[]>> feed,
-            Function<String, Versioned<byte[]>> bucket,
+            BiFunction<String, ChangeOptions, ChangePage<byte[]>> readFeed,
+            Function<String, Versioned<byte[]>> readKey,
             String prefix) {
-        this.feed = feed;
-        this.bucket = bucket;
+        this.readFeed = readFeed;
+        this.readKey = readKey;
         this.options = ChangeOptions.DEFAULT.prefix(prefix);
     }
 
     /** Applies one page. */
-    void advance() {
-        ChangePage<byte[]> page = feed.apply(cursor, options);
+    void applyNextPage() {
+        ChangePage<byte[]> page = readFeed.apply(cursor, options);
         page.events().forEach(event -> versions.put(event.key(), versionOf(event)));
         cursor = page.cursor();
     }
@@ -42,13 +42,13 @@ final class FeedCopy {
     }
 
     /** How the copy differs from the bucket after one more page, or null. */
-    @Nullable String difference(String key) {
+    @Nullable String describeDifference(String key) {
         String copied = versions.getOrDefault(key, "");
-        String stored = versionOf(bucket.apply(key));
+        String stored = versionOf(readKey.apply(key));
         if (copied.equals(stored)) {
             return null;
         }
-        advance();
+        applyNextPage();
         copied = versions.getOrDefault(key, "");
         return copied.equals(stored)
                 ? null

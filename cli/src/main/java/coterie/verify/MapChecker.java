@@ -22,23 +22,23 @@ final class MapChecker {
     private static final int UPDATES_PER_MAP = 64;
 
     private final BlockingMapBucket maps;
-    private final BlockingMapBucket strict;
-    private final BlockingMapBucket session;
+    private final BlockingMapBucket strictMaps;
+    private final BlockingMapBucket sessionMaps;
     private final String prefix;
-    private final AtomicLong numbers = new AtomicLong();
-    private final Map<String, Expected> expected = new ConcurrentSkipListMap<>();
+    private final AtomicLong nextNumber = new AtomicLong();
+    private final Map<String, ExpectedElements> expectedByKey = new ConcurrentSkipListMap<>();
 
     /** The elements whose updates were acknowledged. */
-    private record Expected(Set<String> added, Set<String> removed) {}
+    private record ExpectedElements(Set<String> added, Set<String> removed) {}
 
     MapChecker(Coterie client, String bucket, String prefix) {
         this.maps = client.maps(bucket).blocking();
-        this.strict =
+        this.strictMaps =
                 client.with("Coterie-Quorum", "strict")
                         .with("Coterie-R", "all")
                         .maps(bucket)
                         .blocking();
-        this.session = client.with("Coterie-Consistency", "session").maps(bucket).blocking();
+        this.sessionMaps = client.with("Coterie-Consistency", "session").maps(bucket).blocking();
         this.prefix = prefix;
     }
 
@@ -47,54 +47,55 @@ final class MapChecker {
      * again.
      */
     void step() {
-        long number = numbers.getAndIncrement();
+        long number = nextNumber.getAndIncrement();
         String key = prefix + number / UPDATES_PER_MAP;
         String element = Long.toString(number);
-        Expected map =
-                expected.computeIfAbsent(
+        ExpectedElements expectedElements =
+                expectedByKey.computeIfAbsent(
                         key,
                         _ ->
-                                new Expected(
+                                new ExpectedElements(
                                         ConcurrentHashMap.newKeySet(),
                                         ConcurrentHashMap.newKeySet()));
         if (number % 4 == 0) {
-            session.update(key, changes -> changes.add("removed", element));
-            session.update(key, changes -> changes.remove("removed", element));
-            map.removed().add(element);
+            sessionMaps.update(key, changes -> changes.add("removed", element));
+            sessionMaps.update(key, changes -> changes.remove("removed", element));
+            expectedElements.removed().add(element);
         }
         maps.update(key, changes -> changes.increment("count", 1).add("added", element).once());
-        map.added().add(element);
+        expectedElements.added().add(element);
     }
 
     List<String> keys() {
-        return List.copyOf(expected.keySet());
+        return List.copyOf(expectedByKey.keySet());
     }
 
     boolean hasWritten() {
-        return expected.values().stream().anyMatch(map -> !map.added().isEmpty());
+        return expectedByKey.values().stream()
+                .anyMatch(expectedElements -> !expectedElements.added().isEmpty());
     }
 
     /**
      * What is wrong with a map, or null. Updates are atomic, so its counter equals the size of its
      * set.
      */
-    @Nullable String violation(String key) {
-        Expected map = Objects.requireNonNull(expected.get(key));
-        MapValue found = strict.get(key);
-        Set<String> lost = new TreeSet<>(map.added());
-        lost.removeAll(found.set("added"));
-        Set<String> back = new TreeSet<>(map.removed());
-        back.retainAll(found.set("removed"));
-        if (!lost.isEmpty() || !back.isEmpty()) {
-            return key + " lacks " + lost + " and has the removed " + back;
+    @Nullable String findViolation(String key) {
+        ExpectedElements expectedElements = Objects.requireNonNull(expectedByKey.get(key));
+        MapValue actual = strictMaps.get(key);
+        Set<String> lost = new TreeSet<>(expectedElements.added());
+        lost.removeAll(actual.set("added"));
+        Set<String> resurrected = new TreeSet<>(expectedElements.removed());
+        resurrected.retainAll(actual.set("removed"));
+        if (!lost.isEmpty() || !resurrected.isEmpty()) {
+            return key + " lacks " + lost + " and has the removed " + resurrected;
         }
-        return found.counter("count") == found.set("added").size()
+        return actual.counter("count") == actual.set("added").size()
                 ? null
                 : key
                         + " counts "
-                        + found.counter("count")
+                        + actual.counter("count")
                         + " for "
-                        + found.set("added").size()
+                        + actual.set("added").size()
                         + " updates";
     }
 }

@@ -17,82 +17,86 @@ import org.jspecify.annotations.Nullable;
 public final class VerificationResults {
 
     /** Of each promise so many breaches are told. */
-    private static final int MAX_TOLD = 10;
+    private static final int MAX_REPORTED_VIOLATIONS = 10;
 
     /** A consistency guarantee of the cluster. */
     public enum Guarantee {
         DURABLE("nothing acknowledged is lost"),
-        FRESH("strict reads are never stale, and never go back"),
+        NO_STALE_READS("strict reads are never stale, and never go back"),
         LINEARIZABLE("strong keys are linearizable"),
         CONVERGENT("replicas converge"),
-        COPIED("a copy built from the change feed equals the bucket"),
-        MERGED("maps count each increment once, and keep adds and removals");
+        FEED_COMPLETE("a copy built from the change feed equals the bucket"),
+        MAP_UPDATES_MERGED("maps count each increment once, and keep adds and removals");
 
-        private final String words;
+        private final String description;
 
-        Guarantee(String words) {
-            this.words = words;
+        Guarantee(String description) {
+            this.description = description;
         }
     }
 
-    private final Set<Guarantee> promises;
-    private final Map<Guarantee, Long> checks = new EnumMap<>(Guarantee.class);
-    private final Map<Guarantee, List<String>> breaches = new EnumMap<>(Guarantee.class);
-    private final Map<Guarantee, String> open = new EnumMap<>(Guarantee.class);
-    private final SortedMap<String, Long> failures = new TreeMap<>();
+    private final Set<Guarantee> guarantees;
+    private final Map<Guarantee, Long> checkCounts = new EnumMap<>(Guarantee.class);
+    private final Map<Guarantee, List<String>> violations = new EnumMap<>(Guarantee.class);
+    private final Map<Guarantee, String> skipReasons = new EnumMap<>(Guarantee.class);
+    private final SortedMap<String, Long> failuresByCode = new TreeMap<>();
 
-    VerificationResults(Set<Guarantee> promises) {
-        this.promises = promises;
+    VerificationResults(Set<Guarantee> guarantees) {
+        this.guarantees = guarantees;
     }
 
     /**
-     * @param breach null where the promise was kept
+     * @param violation null where the promise was kept
      */
-    synchronized void checked(Guarantee promise, @Nullable String breach) {
-        checks.merge(promise, 1L, Long::sum);
-        if (breach != null) {
-            List<String> told = breaches.computeIfAbsent(promise, _ -> new ArrayList<>());
-            if (told.size() < MAX_TOLD) {
-                told.add(breach);
+    synchronized void recordCheck(Guarantee guarantee, @Nullable String violation) {
+        checkCounts.merge(guarantee, 1L, Long::sum);
+        if (violation != null) {
+            List<String> reported = violations.computeIfAbsent(guarantee, _ -> new ArrayList<>());
+            if (reported.size() < MAX_REPORTED_VIOLATIONS) {
+                reported.add(violation);
             }
         }
     }
 
     /** A check that was due could not be made. */
-    synchronized void unchecked(Guarantee promise, String why) {
-        open.putIfAbsent(promise, why);
+    synchronized void recordSkippedCheck(Guarantee guarantee, String reason) {
+        skipReasons.putIfAbsent(guarantee, reason);
     }
 
     /** A request has failed, which breaks no promise. */
-    synchronized void failed(String code) {
-        failures.merge(code, 1L, Long::sum);
+    synchronized void recordFailedRequest(String code) {
+        failuresByCode.merge(code, 1L, Long::sum);
     }
 
     /** How many checks were made so far. */
-    public synchronized long checks() {
-        return checks.values().stream().mapToLong(Long::longValue).sum();
+    public synchronized long checkCount() {
+        return checkCounts.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** Whether each promise was checked, and kept. */
-    public synchronized boolean areGood() {
-        return breaches.isEmpty() && open.isEmpty() && checks.keySet().containsAll(promises);
+    public synchronized boolean hasPassed() {
+        return violations.isEmpty()
+                && skipReasons.isEmpty()
+                && checkCounts.keySet().containsAll(guarantees);
     }
 
-    public synchronized List<String> lines() {
+    public synchronized List<String> reportLines() {
         List<String> lines = new ArrayList<>();
-        for (Guarantee promise : promises) {
-            long count = checks.getOrDefault(promise, 0L);
+        for (Guarantee guarantee : guarantees) {
+            long count = checkCounts.getOrDefault(guarantee, 0L);
             String verdict =
-                    breaches.containsKey(promise)
+                    violations.containsKey(guarantee)
                             ? "BROKEN "
-                            : count == 0 || open.containsKey(promise) ? "UNKNOWN" : "ok     ";
-            lines.add(verdict + " " + promise.words + " (" + count + " checks)");
+                            : count == 0 || skipReasons.containsKey(guarantee)
+                                    ? "UNKNOWN"
+                                    : "ok     ";
+            lines.add(verdict + " " + guarantee.description + " (" + count + " checks)");
             Stream.concat(
-                            breaches.getOrDefault(promise, List.of()).stream(),
-                            Stream.ofNullable(open.get(promise)))
-                    .forEach(why -> lines.add("          " + why));
+                            violations.getOrDefault(guarantee, List.of()).stream(),
+                            Stream.ofNullable(skipReasons.get(guarantee)))
+                    .forEach(reason -> lines.add("          " + reason));
         }
-        lines.add("failed requests: " + (failures.isEmpty() ? "none" : failures));
+        lines.add("failed requests: " + (failuresByCode.isEmpty() ? "none" : failuresByCode));
         return lines;
     }
 }

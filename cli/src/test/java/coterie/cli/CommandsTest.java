@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.Settings;
@@ -38,8 +38,8 @@ class CommandsTest {
                 new HostContext(
                         1,
                         "test",
-                        broken -> {
-                            throw new IllegalStateException(broken);
+                        error -> {
+                            throw new IllegalStateException(error);
                         });
         cluster =
                 new LocalCluster(
@@ -56,60 +56,61 @@ class CommandsTest {
         cluster.stop();
     }
 
-    private static Ended run(String... arguments) {
-        String[] all = Arrays.copyOf(arguments, arguments.length + 2);
-        all[arguments.length] = "--url";
-        all[arguments.length + 1] = cluster.urls().getFirst();
-        return Ended.of(all);
+    private static CliResult run(String... arguments) {
+        String[] withUrl = Arrays.copyOf(arguments, arguments.length + 2);
+        withUrl[arguments.length] = "--url";
+        withUrl[arguments.length + 1] = cluster.urls().getFirst();
+        return CliResult.run(withUrl);
     }
 
     @Test
-    void aValueGoesInAndComesBack() {
+    void putGetAndDeleteRoundTrip() {
         assertThat(run("put", "b", "k", "grüße").status()).isZero();
-        assertThat(run("get", "b", "k")).isEqualTo(new Ended(0, "grüße", ""));
+        assertThat(run("get", "b", "k")).isEqualTo(new CliResult(0, "grüße", ""));
         assertThat(run("get", "b", "k", "--r", "all", "--n", "3").status()).isZero();
         assertThat(run("get", "b", "k", "--replica", "n2").out()).isEqualTo("grüße");
         assertThat(run("delete", "b", "k").status()).isZero();
         assertThat(run("get", "b", "k"))
-                .isEqualTo(new Ended(1, "", "not-found: the value under 'b/k' was deleted\n"));
+                .isEqualTo(new CliResult(1, "", "not-found: the value under 'b/k' was deleted\n"));
     }
 
     @Test
     void bucketsAreListedWithTheirProperties() {
-        run("put", "listed", "k", "v").printed();
+        run("put", "listed", "k", "v").assertSuccess();
 
         PartitionableCluster.await(
-                "the bucket is listed", () -> run("buckets").printed().contains("listed"));
-        assertThat(run("buckets").printed())
+                "the bucket is listed", () -> run("buckets").assertSuccess().contains("listed"));
+        assertThat(run("buckets").assertSuccess())
                 .startsWith("BUCKET")
                 .containsPattern("listed +ordinary +3 +quorum +quorum +sloppy +siblings");
     }
 
     @Test
     void helpAndVersionAreCommandsToo() {
-        assertThat(Ended.of("help").printed())
-                .isEqualTo(Ended.of("--help").printed())
+        assertThat(CliResult.run("help").assertSuccess())
+                .isEqualTo(CliResult.run("--help").assertSuccess())
                 .contains("Read and write data:");
-        assertThat(Ended.of("help", "token", "create").printed())
+        assertThat(CliResult.run("help", "token", "create").assertSuccess())
                 .startsWith("Usage: coterie token create");
-        assertThat(Ended.of("version").printed()).isEqualTo(Ended.of("--version").printed());
+        assertThat(CliResult.run("version").assertSuccess())
+                .isEqualTo(CliResult.run("--version").assertSuccess());
     }
 
     @Test
     void aMistypedCommandGetsASuggestion() {
-        assertThat(Ended.of("stauts"))
+        assertThat(CliResult.run("stauts"))
                 .isEqualTo(
-                        new Ended(
+                        new CliResult(
                                 2,
                                 "",
                                 """
                                 coterie: unknown command 'stauts'; did you mean 'status'?
                                 Try 'coterie --help'.
                                 """));
-        assertThat(Ended.of("help", "gte").err()).contains("did you mean 'get'?");
-        assertThat(Ended.of("token", "lst").err())
+        assertThat(CliResult.run("help", "gte").err()).contains("did you mean 'get'?");
+        assertThat(CliResult.run("token", "lst").err())
                 .contains("did you mean 'list'?", "'coterie token --help'");
-        assertThat(Ended.of("frobnicate").err())
+        assertThat(CliResult.run("frobnicate").err())
                 .startsWith("coterie: unknown command 'frobnicate'\n");
     }
 
@@ -117,11 +118,11 @@ class CommandsTest {
     void siblingsArePrintedAsADocumentAndResolvedWithItsContext() {
         run("put", "b", "s", "one");
         run("put", "b", "s", "two");
-        Ended both = run("get", "b", "s");
-        assertThat(both.status()).isZero();
-        assertThat(both.out()).contains("\"text\":\"one\"", "\"text\":\"two\"");
+        CliResult siblings = run("get", "b", "s");
+        assertThat(siblings.status()).isZero();
+        assertThat(siblings.out()).contains("\"text\":\"one\"", "\"text\":\"two\"");
         String context =
-                ResponseJson.parse(both.out().getBytes(StandardCharsets.UTF_8))
+                ResponseJson.parse(siblings.out().getBytes(StandardCharsets.UTF_8))
                         .get("context")
                         .asText();
         assertThat(run("put", "b", "s", "both", "--context", context).status()).isZero();
@@ -141,7 +142,7 @@ class CommandsTest {
         run("put", "from", "%FF%00", "odd key");
         run("put", "from", "siblings", "one");
         run("put", "from", "siblings", "[2]", "--json");
-        Ended exported = run("export", "from");
+        CliResult exported = run("export", "from");
         assertThat(exported.out().lines()).hasSize(4);
         Path file = Files.writeString(directory.resolve("export"), exported.out());
 
@@ -157,7 +158,7 @@ class CommandsTest {
     }
 
     @Test
-    void whereTheLastWriteWinsALineOfSiblingsIsImportedAsTheLastOne() throws IOException {
+    void importIntoLastWriteWinsBucketKeepsLatestSibling() throws IOException {
         run("put", "before", "s", "one");
         run("put", "before", "s", "two");
         Path file = Files.writeString(directory.resolve("two"), run("export", "before").out());
@@ -177,7 +178,7 @@ class CommandsTest {
     }
 
     @Test
-    void anyObjectsAreImportedByAField() throws IOException {
+    void plainObjectsAreImportedByKeyField() throws IOException {
         String lines = "{\"id\":\"a\",\"v\":1.50}\n\n{\"id\":7}\r\n";
         Path file = Files.writeString(directory.resolve("objects"), lines);
         assertThat(run("import", "objects", file.toString(), "--key-field", "id").status())
@@ -186,14 +187,14 @@ class CommandsTest {
         assertThat(run("get", "objects", "7").out()).isEqualTo("{\"id\":7}");
         assertThat(run("import", "objects", file.toString(), "--key-field", "id").err())
                 .isEqualTo("imported 2: 0 stored, 2 unchanged\n");
-        Ended noField = run("import", "objects", file.toString(), "--key-field", "name");
+        CliResult noField = run("import", "objects", file.toString(), "--key-field", "name");
         assertThat(noField.status()).isEqualTo(1);
         assertThat(noField.err()).contains("bad-line: line", "'name'");
         assertThat(run("import", "objects", file.toString()).err()).contains("--key-field");
     }
 
     @Test
-    void ofSeveralBadLinesTheFirstIsNamedAndNothingAfterItIsStored() throws IOException {
+    void importStopsAtFirstInvalidLineAndReportsIt() throws IOException {
         StringBuilder lines = new StringBuilder();
         for (int i = 1; i <= 60; i++) {
             lines.append("{\"bucket\":\"b\",\"key\":\"k").append(i).append("\",\"siblings\":[");
@@ -204,9 +205,9 @@ class CommandsTest {
                 Files.writeString(
                         directory.resolve("bad"),
                         good + "{\"id\":1}\n{\"id\":2}\nno json\n" + good);
-        Ended ended = run("import", "badlines", file.toString());
-        assertThat(ended.status()).isEqualTo(1);
-        assertThat(ended.err())
+        CliResult result = run("import", "badlines", file.toString());
+        assertThat(result.status()).isEqualTo(1);
+        assertThat(result.err())
                 .isEqualTo(
                         """
                         imported 60: 60 stored, 0 unchanged
@@ -220,7 +221,7 @@ class CommandsTest {
     }
 
     @Test
-    void ofSeveralLinesThatTheClusterRejectsTheFirstIsNamed() throws IOException {
+    void importReportsFirstLineThatClusterRejects() throws IOException {
         String line = "{\"id\":\"%s\"}\n";
         StringBuilder lines = new StringBuilder(line.formatted("k"));
         for (int i = 0; i < 50; i++) {
@@ -234,7 +235,7 @@ class CommandsTest {
     }
 
     @Test
-    void progressIsTold() throws IOException {
+    void importReportsProgress() throws IOException {
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < 1_000; i++) {
             lines.append("{\"id\":").append(i).append("}\n");
@@ -254,9 +255,9 @@ class CommandsTest {
     }
 
     @Test
-    void everyCommandThatPrintsSaysSoWhenItsOutputFails() {
+    void commandsReportFailureToWriteStandardOutput() {
         run("put", "full", "k", "worth a backup");
-        OutputStream full =
+        OutputStream fullDisk =
                 new OutputStream() {
                     @Override
                     public void write(int b) throws IOException {
@@ -274,41 +275,46 @@ class CommandsTest {
                         List.of("--version"),
                         List.of("export", "--help"));
         for (List<String> command : commands) {
-            Ended ended = Ended.into(full, command.toArray(String[]::new));
-            assertThat(ended.status()).as("%s", command).isEqualTo(1);
-            assertThat(ended.err()).as("%s", command).startsWith("output-failed: ").hasLineCount(1);
+            CliResult result = CliResult.runWithOutput(fullDisk, command.toArray(String[]::new));
+            assertThat(result.status()).as("%s", command).isEqualTo(1);
+            assertThat(result.err())
+                    .as("%s", command)
+                    .startsWith("output-failed: ")
+                    .hasLineCount(1);
         }
     }
 
     @Test
-    void mistakesAreNamed() {
+    void invalidArgumentsProduceSpecificErrors() {
         assertThat(run("get", "b").status()).isEqualTo(2);
         assertThat(run("get", "b", "50%").status()).isEqualTo(2);
         assertThat(run("get", "b", "k", "--frobnicate").err())
                 .contains("unknown option '--frobnicate'");
-        assertThat(Ended.of("frobnicate").status()).isEqualTo(2);
-        assertThat(Ended.of().status()).isEqualTo(2);
-        assertThat(Ended.of("serve", "--id", "n9", "--data", "d", "--peer", "h:1", "--standby"))
-                .isEqualTo(new Ended(2, "", "coterie: --standby 'true' requires --join\n"));
-        assertThat(Ended.of("serve", "--anti-entropy.intervall", "5m").err())
+        assertThat(CliResult.run("frobnicate").status()).isEqualTo(2);
+        assertThat(CliResult.run().status()).isEqualTo(2);
+        assertThat(
+                        CliResult.run(
+                                "serve", "--id", "n9", "--data", "d", "--peer", "h:1", "--standby"))
+                .isEqualTo(new CliResult(2, "", "coterie: --standby 'true' requires --join\n"));
+        assertThat(CliResult.run("serve", "--anti-entropy.intervall", "5m").err())
                 .contains("--anti-entropy.interval");
         for (String url :
                 new String[] {"nonsense", "127.0.0.1:8101", "ftp://x", "http://", "a b"}) {
-            Ended ended = Ended.of("get", "b", "k", "--url", url);
-            assertThat(ended.status()).as(url).isEqualTo(2);
-            assertThat(ended.err()).startsWith("coterie: --url '" + url + "' is not http://");
+            CliResult result = CliResult.run("get", "b", "k", "--url", url);
+            assertThat(result.status()).as(url).isEqualTo(2);
+            assertThat(result.err()).startsWith("coterie: --url '" + url + "' is not http://");
         }
-        assertThat(Ended.of("serve", "--config", "/nope.yaml"))
+        assertThat(CliResult.run("serve", "--config", "/nope.yaml"))
                 .isEqualTo(
-                        new Ended(
+                        new CliResult(
                                 2,
                                 "",
                                 "coterie: config file /nope.yaml cannot be read: there is no such"
                                         + " file or directory\n"));
         assertThat(run("put", "b", "k", "@/nope").err())
                 .startsWith("coterie: cannot read @/nope: there is no such file");
-        Ended unreachable =
-                Ended.of(
+        CliResult unreachable =
+                CliResult.run(
                         "get",
                         "b",
                         "k",
@@ -321,37 +327,37 @@ class CommandsTest {
     }
 
     @Test
-    void aRoundThatIsAskedForComparesEveryPartitionWithEveryPeer() {
+    void requestedRepairRoundComparesEveryPartitionWithEveryPeer() {
         ApiClient client = new ApiClient(cluster.urls().getFirst());
         int round =
                 ResponseJson.parse(
                                 client.request("POST", "/v1/anti-entropy", Map.of(), null)
-                                        .successful()
+                                        .requireSuccess()
                                         .body())
                         .get("round")
                         .asInt();
         PartitionableCluster.await(
                 "the round is over",
                 () -> {
-                    JsonNode now = ResponseJson.parse(client.get("/v1/anti-entropy").body());
-                    return now.get("round").asInt() == round
-                            && !now.get("running").asBoolean()
-                            && now.get("exchangesDone").asInt() == 2 * 64;
+                    JsonNode status = ResponseJson.parse(client.get("/v1/anti-entropy").body());
+                    return status.get("round").asInt() == round
+                            && !status.get("running").asBoolean()
+                            && status.get("exchangesDone").asInt() == 2 * 64;
                 });
     }
 
     @Test
-    void aKilledNodeIsMissedAndComesBackWithItsData() throws Exception {
+    void killedNodeFailsWritesToAllReplicasAndRestartsWithItsData() throws Exception {
         NodeId third = new NodeId("n3");
         run("put", "b", "before", "x", "--w", "3");
         cluster.kill(third);
-        assertThat(cluster.running(third)).isNull();
+        assertThat(cluster.runningServer(third)).isNull();
         assertThat(run("put", "b", "during", "y").status()).isZero();
-        Ended toAll = run("put", "b", "during", "z", "--w", "3", "--timeout-ms", "2000");
+        CliResult writeToAll = run("put", "b", "during", "z", "--w", "3", "--timeout-ms", "2000");
         cluster.start(third);
-        assertThat(toAll.err()).startsWith("quorum-not-met: ");
+        assertThat(writeToAll.err()).startsWith("quorum-not-met: ");
         assertThat(
-                        Ended.of(
+                        CliResult.run(
                                         "get",
                                         "b",
                                         "before",
@@ -361,7 +367,7 @@ class CommandsTest {
                                         cluster.urls().get(2))
                                 .out())
                 .isEqualTo("x");
-        assertThat(Ended.of("get", "b", "during", "--url", cluster.urls().get(2)).status())
+        assertThat(CliResult.run("get", "b", "during", "--url", cluster.urls().get(2)).status())
                 .isZero();
     }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.command.ExitStatus;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Settings;
 import coterie.server.HostContext;
@@ -42,7 +42,7 @@ class LauncherTest {
     @TempDir private Path dir;
 
     /** Runs a line of shell, in which {@code $0} is the launcher. */
-    private Ended shell(Path launcher, Map<String, String> environment, String line)
+    private CliResult shell(Path launcher, Map<String, String> environment, String line)
             throws IOException, InterruptedException {
         Path out = dir.resolve("out");
         Path err = dir.resolve("err");
@@ -54,10 +54,10 @@ class LauncherTest {
         shell.environment().putAll(environment);
         Process process = shell.start();
         assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        return new Ended(process.exitValue(), Files.readString(out), Files.readString(err));
+        return new CliResult(process.exitValue(), Files.readString(out), Files.readString(err));
     }
 
-    private static Map<String, String> thisBuild(String javaOptions) {
+    private static Map<String, String> environmentWith(String javaOptions) {
         return Map.of(
                 "COTERIE_CLASSPATH",
                 System.getProperty("java.class.path"),
@@ -69,62 +69,66 @@ class LauncherTest {
     @ParameterizedTest
     @ValueSource(strings = {"serve", "bench", "bench prices", "bench outside", "simulate", "get"})
     void noCommandRunsWithCompactObjectHeaders(String command) throws Exception {
-        Ended ended =
+        CliResult result =
                 shell(
                         SCRIPT,
-                        thisBuild("-XX:+PrintFlagsFinal"),
+                        environmentWith("-XX:+PrintFlagsFinal"),
                         "exec \"$0\" " + command + " --help");
-        assertThat(ended.out().lines().filter(line -> line.contains("UseCompactObjectHeaders")))
+        assertThat(result.out().lines().filter(line -> line.contains("UseCompactObjectHeaders")))
                 .singleElement(STRING)
                 .contains("= false ");
     }
 
     @Test
-    void aNodeThatIsOutOfMemoryDoesNotExitLikeARemovedOne() throws Exception {
-        Ended ended =
-                shell(SCRIPT, thisBuild("-XX:MaxMetaspaceSize=1m"), "exec \"$0\" serve --help");
-        assertThat(ended.out() + ended.err()).contains("OutOfMemoryError");
-        assertThat(ended.status()).isEqualTo(ExitStatus.FAILED.code());
+    void outOfMemoryExitStatusDiffersFromThatOfRemovedNode() throws Exception {
+        CliResult result =
+                shell(
+                        SCRIPT,
+                        environmentWith("-XX:MaxMetaspaceSize=1m"),
+                        "exec \"$0\" serve --help");
+        assertThat(result.out() + result.err()).contains("OutOfMemoryError");
+        assertThat(result.status()).isEqualTo(ExitStatus.FAILED.code());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"restore", "import-all"})
     void theHeapOfACommandCanHoldTheLargestKey(String command) throws Exception {
-        Ended ended =
+        CliResult result =
                 shell(
                         SCRIPT,
-                        thisBuild("-XX:MaxRAM=16g -XX:+PrintFlagsFinal"),
+                        environmentWith("-XX:MaxRAM=16g -XX:+PrintFlagsFinal"),
                         "exec \"$0\" " + command + " --help");
-        assertThat(ended.out()).containsPattern(" MaxHeapSize += " + (8L << 30));
+        assertThat(result.out()).containsPattern(" MaxHeapSize += " + (8L << 30));
     }
 
     @ParameterizedTest
     @CsvSource({"1g, 512, 512", "4g, 1024, 1024", "64g, 8192, 4096", "1024g, 32768, 16384"})
-    void theHeapOfANodeFollowsTheMemory(String memory, long heapMib, long softMib)
+    void nodeHeapScalesWithMachineMemory(String memory, long heapMib, long softMib)
             throws Exception {
-        Ended ended =
+        CliResult result =
                 shell(
                         SCRIPT,
-                        thisBuild("-XX:MaxRAM=" + memory + " -XX:+PrintFlagsFinal"),
+                        environmentWith("-XX:MaxRAM=" + memory + " -XX:+PrintFlagsFinal"),
                         "exec \"$0\" serve --help");
 
-        assertThat(ended.out())
+        assertThat(result.out())
                 .containsPattern(" MaxHeapSize += " + (heapMib << 20) + " ")
                 .containsPattern(" SoftMaxHeapSize += " + (softMib << 20) + " ");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"COTERIE_JAVA_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS"})
-    void theUsersFlagsWinWhereverTheyAreSet(String variable) throws Exception {
-        Map<String, String> environment = new HashMap<>(thisBuild(""));
+    void userJvmFlagsOverrideDefaultsFromEveryEnvironmentVariable(String variable)
+            throws Exception {
+        Map<String, String> environment = new HashMap<>(environmentWith(""));
         environment.put(
                 variable,
                 "-XX:MaxRAM=8g -XX:MaxRAMPercentage=25 -XX:+UseG1GC -XX:FreqInlineSize=99"
                         + " -XX:+EliminateAllocations -XX:+PrintFlagsFinal");
 
-        Ended ended = shell(SCRIPT, environment, "exec \"$0\" serve --help");
+        CliResult result = shell(SCRIPT, environment, "exec \"$0\" serve --help");
 
-        assertThat(ended.printed())
+        assertThat(result.assertSuccess())
                 .containsPattern(" MaxHeapSize += " + (2L << 30) + " ")
                 .containsPattern(" UseG1GC += true")
                 .containsPattern(" FreqInlineSize += 99 ")
@@ -133,7 +137,9 @@ class LauncherTest {
 
     @Test
     void anInitialHeapAboveTheLaunchersMaximumStillStarts() throws Exception {
-        assertThat(shell(SCRIPT, thisBuild("-Xms300m"), "exec \"$0\" version").printed())
+        assertThat(
+                        shell(SCRIPT, environmentWith("-Xms300m"), "exec \"$0\" version")
+                                .assertSuccess())
                 .startsWith("coterie ");
     }
 
@@ -143,8 +149,8 @@ class LauncherTest {
                 new HostContext(
                         1,
                         "test",
-                        broken -> {
-                            throw new IllegalStateException(broken);
+                        error -> {
+                            throw new IllegalStateException(error);
                         });
         LocalCluster cluster =
                 new LocalCluster(
@@ -158,7 +164,7 @@ class LauncherTest {
     }
 
     @Test
-    void whatIsTypedWithoutALocaleArrivesAsItWasTyped() throws Exception {
+    void utf8ArgumentsArePreservedInCLocale() throws Exception {
         LocalCluster cluster = cluster();
         try {
             String url = cluster.urls().getFirst();
@@ -170,7 +176,8 @@ class LauncherTest {
                     exec "$0" put cities "$(printf 'Z\\303\\274rich')" "@$file" --url "$URL"
                     """
                             .formatted(url);
-            assertThat(shell(SCRIPT, thisBuild(""), line)).isEqualTo(new Ended(0, "", ""));
+            assertThat(shell(SCRIPT, environmentWith(""), line))
+                    .isEqualTo(new CliResult(0, "", ""));
             ApiClient.ApiResponse stored = new ApiClient(url).get("/v1/kv/cities/Z%C3%BCrich");
             assertThat(new String(stored.body(), StandardCharsets.UTF_8)).isEqualTo("Grüße");
         } finally {
@@ -179,7 +186,7 @@ class LauncherTest {
     }
 
     @Test
-    void aCommandUnderALockKeepsItsCallersLocale() throws Exception {
+    void commandRunByLockInheritsCallerLocale() throws Exception {
         LocalCluster cluster = cluster();
         try {
             String lock =
@@ -189,9 +196,9 @@ class LauncherTest {
             assertThat(
                             shell(
                                     SCRIPT,
-                                    thisBuild(""),
+                                    environmentWith(""),
                                     "LC_ALL=POSIX " + lock + "; unset LC_ALL; " + lock))
-                    .isEqualTo(new Ended(0, "POSIX\nnone\n", ""));
+                    .isEqualTo(new CliResult(0, "POSIX\nnone\n", ""));
         } finally {
             cluster.stop();
         }
@@ -203,9 +210,9 @@ class LauncherTest {
         LocalCluster cluster = cluster();
         try {
             String url = cluster.urls().getFirst().replace("127.0.0.1", "app_coterie_1");
-            Map<String, String> environment = thisBuild("-Djdk.net.hosts.file=" + hosts);
+            Map<String, String> environment = environmentWith("-Djdk.net.hosts.file=" + hosts);
             assertThat(shell(SCRIPT, environment, "exec \"$0\" keys b --url " + url))
-                    .isEqualTo(new Ended(0, "", ""));
+                    .isEqualTo(new CliResult(0, "", ""));
             assertThat(
                             shell(
                                             SCRIPT,
@@ -219,18 +226,21 @@ class LauncherTest {
     }
 
     @Test
-    void bytesThatAreNoUtf8AreRejected() throws Exception {
-        Ended latin =
-                shell(SCRIPT, thisBuild(""), "exec \"$0\" get cities \"$(printf 'Z\\374rich')\"");
+    void argumentWithInvalidUtf8IsRejected() throws Exception {
+        CliResult latin =
+                shell(
+                        SCRIPT,
+                        environmentWith(""),
+                        "exec \"$0\" get cities \"$(printf 'Z\\374rich')\"");
         assertThat(latin.status()).isEqualTo(2);
         assertThat(latin.err()).startsWith("coterie: ").contains("rich", "UTF-8");
     }
 
     /** Runs a cluster until it is ready, and ends it in order. */
-    private Ended startAndStop(Path temporary) throws IOException, InterruptedException {
+    private CliResult startAndStop(Path temporary) throws IOException, InterruptedException {
         return shell(
                 SCRIPT,
-                thisBuild("-Djava.io.tmpdir=" + temporary),
+                environmentWith("-Djava.io.tmpdir=" + temporary),
                 "echo quit | \"$0\" dev --nodes 1 --http-port "
                         + NodeUnderTest.freePorts(1).getFirst()
                         + " --data "
@@ -238,22 +248,22 @@ class LauncherTest {
     }
 
     @Test
-    void aNodeRunsWhereThereIsNoPlaceForTemporaryFiles() throws Exception {
-        Ended ended = startAndStop(Path.of("/proc"));
-        assertThat(ended.err()).isEmpty();
-        assertThat(ended.out()).startsWith("ready http://127.0.0.1:");
-        assertThat(ended.status()).isZero();
+    void nodeRunsWithoutWritableTempDirectory() throws Exception {
+        CliResult result = startAndStop(Path.of("/proc"));
+        assertThat(result.err()).isEmpty();
+        assertThat(result.out()).startsWith("ready http://127.0.0.1:");
+        assertThat(result.status()).isZero();
     }
 
     @Test
-    void aNodeLeavesNothingBehindAmongTemporaryFiles() throws Exception {
+    void nodeLeavesNoTemporaryFiles() throws Exception {
         Path temporary = Files.createDirectory(dir.resolve("tmp"));
         assertThat(startAndStop(temporary).out()).startsWith("ready http://127.0.0.1:");
         assertThat(temporary).isEmptyDirectory();
     }
 
     @Test
-    void devPrintsItsFirstStepsToStandardErrorOnATerminal() throws Exception {
+    void devPrintsGettingStartedHintsToStandardErrorOnTerminal() throws Exception {
         assumeTrue(shell(SCRIPT, Map.of(), "script --version").status() == 0, "needs util-linux");
         String line =
                 """
@@ -261,7 +271,8 @@ class LauncherTest {
                 echo quit | script -qec '"$LAUNCHER" dev --nodes 1 --http-port 0 2>steps' /dev/null
                 """;
 
-        List<String> terminal = shell(SCRIPT, thisBuild(""), line).printed().lines().toList();
+        List<String> terminal =
+                shell(SCRIPT, environmentWith(""), line).assertSuccess().lines().toList();
 
         assertThat(terminal.getLast()).startsWith("ready ");
         String url = terminal.getLast().substring("ready ".length());
@@ -271,7 +282,7 @@ class LauncherTest {
     }
 
     /** A Java that says what it is told, a word on a line. */
-    private Path jdkThatPrints() throws IOException {
+    private Path fakeJdk() throws IOException {
         Path home = Files.createDirectories(dir.resolve("some JDK"));
         Path bin = Files.createDirectories(home.resolve("bin"));
         Files.writeString(
@@ -299,23 +310,19 @@ class LauncherTest {
         return root;
     }
 
-    private Ended javaTold(Path root, String arguments) throws Exception {
+    private CliResult launchWithFakeJdk(Path root, String arguments) throws Exception {
         Map<String, String> environment =
-                Map.of(
-                        "JAVA_HOME",
-                        jdkThatPrints().toString(),
-                        "COTERIE_JAVA_OPTS",
-                        "-Done=1 -Dtwo=2");
+                Map.of("JAVA_HOME", fakeJdk().toString(), "COTERIE_JAVA_OPTS", "-Done=1 -Dtwo=2");
         return shell(root.resolve("coterie"), environment, "exec \"$0\" " + arguments);
     }
 
     @Test
-    void aDirectoryWithBlanksInItsNameIsAsGoodAsAnyOther() throws Exception {
+    void pathsAndArgumentsMayContainSpaces() throws Exception {
         Path root = builtProject();
         Path launcher = root.resolve("target/launcher");
-        Ended ended = javaTold(root, "serve --id 'a  node'");
-        assertThat(ended.err()).isEmpty();
-        assertThat(ended.out().lines())
+        CliResult result = launchWithFakeJdk(root, "serve --id 'a  node'");
+        assertThat(result.err()).isEmpty();
+        assertThat(result.out().lines())
                 .contains("-XX:SharedArchiveFile=" + launcher.resolve("node/node.jsa"))
                 .endsWith(
                         "-Done=1",
@@ -329,21 +336,21 @@ class LauncherTest {
     }
 
     @Test
-    void anAotCacheIsUsedOnlyWithItsJdkAndUnlessTheUserChoosesAnArchive() throws Exception {
+    void aotCacheIsUsedOnlyWithMatchingJdkAndDefaultSharingOptions() throws Exception {
         Path root = builtProject();
         Path jars = root.resolve("target/launcher/node");
         Files.createFile(jars.resolve("node-25.0.1+8.aot"));
         Files.createFile(jars.resolve("client-25+36.aot"));
 
-        assertThat(javaTold(root, "serve").out().lines())
+        assertThat(launchWithFakeJdk(root, "serve").out().lines())
                 .contains("-XX:AOTCache=" + jars.resolve("node-25.0.1+8.aot"))
                 .noneMatch(flag -> flag.startsWith("-XX:SharedArchiveFile"));
-        assertThat(javaTold(root, "get b k").out())
+        assertThat(launchWithFakeJdk(root, "get b k").out())
                 .contains("client.jsa")
                 .doesNotContain("AOTCache");
         Map<String, String> noSharing =
-                Map.of("JAVA_HOME", jdkThatPrints().toString(), "COTERIE_JAVA_OPTS", "-Xshare:off");
-        assertThat(shell(root.resolve("coterie"), noSharing, "exec \"$0\" serve").printed())
+                Map.of("JAVA_HOME", fakeJdk().toString(), "COTERIE_JAVA_OPTS", "-Xshare:off");
+        assertThat(shell(root.resolve("coterie"), noSharing, "exec \"$0\" serve").assertSuccess())
                 .doesNotContain("AOTCache", "SharedArchiveFile");
     }
 
@@ -351,26 +358,28 @@ class LauncherTest {
     void aFailedPreparationLeavesNoCache() throws Exception {
         Path root = builtProject();
 
-        Ended ended = javaTold(root, "prepare");
+        CliResult result = launchWithFakeJdk(root, "prepare");
 
-        assertThat(ended.status()).isEqualTo(2);
-        assertThat(ended.err()).contains("Coterie runs without them", "prepare-25.0.1+8.aot.log");
-        assertThat(javaTold(root, "serve").out()).doesNotContain("AOTCache");
+        assertThat(result.status()).isEqualTo(2);
+        assertThat(result.err()).contains("Coterie runs without them", "prepare-25.0.1+8.aot.log");
+        assertThat(launchWithFakeJdk(root, "serve").out()).doesNotContain("AOTCache");
     }
 
     @Test
-    void whatOnlyToolsNeedIsNotOnTheClassPathOfANode() throws Exception {
+    void toolJarsAreNotOnNodeClassPath() throws Exception {
         Path root = builtProject();
-        assertThat(javaTold(root, "dev").out()).doesNotContain("tools.jar");
-        assertThat(javaTold(root, "simulate --seeds 1").out()).contains("node.jar:", "tools.jar\n");
-        assertThat(javaTold(root, "get b k").out()).doesNotContain("tools.jar");
+        assertThat(launchWithFakeJdk(root, "dev").out()).doesNotContain("tools.jar");
+        assertThat(launchWithFakeJdk(root, "simulate --seeds 1").out())
+                .contains("node.jar:", "tools.jar\n");
+        assertThat(launchWithFakeJdk(root, "get b k").out()).doesNotContain("tools.jar");
     }
 
     @Test
-    void theHelpListsTheToolsWithoutThemAndRunningOneSaysWhatIsMissing() {
-        assertThat(Ended.of("--help").printed()).contains("  bench ", "  simulate ", "  protocol ");
+    void helpListsMissingToolsAndRunningOneExplainsHowToGetThem() {
+        assertThat(CliResult.run("--help").assertSuccess())
+                .contains("  bench ", "  simulate ", "  protocol ");
 
-        Ended bench = Ended.of("bench", "peers", "--tiny");
+        CliResult bench = CliResult.run("bench", "peers", "--tiny");
 
         assertThat(bench.status()).isEqualTo(2);
         assertThat(bench.err()).contains("'bench'", "source checkout");
@@ -379,7 +388,7 @@ class LauncherTest {
     /**
      * Runs the launcher in a project whose Maven is this script; it notes the modules asked for.
      */
-    private Ended launchWithMaven(String script, String arguments) throws Exception {
+    private CliResult launchWithMaven(String script, String arguments) throws Exception {
         Path root = Files.createDirectories(dir.resolve("a project"));
         if (!Files.exists(root.resolve("coterie"))) {
             Files.copy(SCRIPT, root.resolve("coterie"));
@@ -390,14 +399,14 @@ class LauncherTest {
         Map<String, String> environment =
                 Map.of(
                         "JAVA_HOME",
-                        jdkThatPrints().toString(),
+                        fakeJdk().toString(),
                         "PATH",
                         dir.resolve("bin") + ":" + System.getenv("PATH"));
         return shell(root.resolve("coterie"), environment, "exec \"$0\" " + arguments);
     }
 
     @Test
-    void onlyWhatACommandNeedsIsBuiltAndOnlyAfterItsSourcesHaveChanged() throws Exception {
+    void launcherBuildsOnlyRequiredModulesWhoseSourcesChanged() throws Exception {
         String maven =
                 """
                 echo '[INFO] ---< io.coterie:coterie-ring >---'
@@ -412,20 +421,20 @@ class LauncherTest {
         assertThat(launchWithMaven(maven, "--help").err()).isEmpty();
         assertThat(builds).hasContent("cli");
 
-        assertThat(launchWithMaven(maven, "simulate").printed()).contains("tools.jar\n");
+        assertThat(launchWithMaven(maven, "simulate").assertSuccess()).contains("tools.jar\n");
         assertThat(builds).hasContent("cli\nbenchmarks");
 
-        change("simulator/src/main");
+        touchSources("simulator/src/main");
         assertThat(launchWithMaven(maven, "dev").err()).isEmpty();
-        launchWithMaven(maven, "bench").printed();
+        launchWithMaven(maven, "bench").assertSuccess();
         assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks");
 
-        change("dynamodb/src/main");
-        launchWithMaven(maven, "get b k").printed();
+        touchSources("dynamodb/src/main");
+        launchWithMaven(maven, "get b k").assertSuccess();
         assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks\ncli");
     }
 
-    private void change(String sources) throws IOException {
+    private void touchSources(String sources) throws IOException {
         Path directory = Files.createDirectories(dir.resolve("a project").resolve(sources));
         Files.setLastModifiedTime(directory, FileTime.from(Instant.parse("2100-01-01T00:00:00Z")));
     }
@@ -434,11 +443,11 @@ class LauncherTest {
     void aFailedBuildShowsItsErrorsRunsNothingAndIsTriedAgain() throws Exception {
         String maven = "echo '[ERROR] Ring.java: a mistake'; exit 1";
         for (int attempt = 0; attempt < 2; attempt++) {
-            Ended ended = launchWithMaven(maven, "dev");
+            CliResult result = launchWithMaven(maven, "dev");
 
-            assertThat(ended.status()).isEqualTo(2);
-            assertThat(ended.err()).contains("Ring.java: a mistake", "the build failed");
-            assertThat(ended.out()).isEmpty();
+            assertThat(result.status()).isEqualTo(2);
+            assertThat(result.err()).contains("Ring.java: a mistake", "the build failed");
+            assertThat(result.out()).isEmpty();
         }
     }
 }

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Test;
 @Tag("fuzzing")
 class DocumentsFuzzTest {
     @Test
-    void aNodesAnswerIsReadOrRejected() {
-        String sound =
+    void mutatedResponseIsParsedOrRejected() {
+        String validResponse =
                 "{'siblings':[{'version':'1','json': [1] },{'base64':'AA=='}, "
                         + "{'contentType':'text/x;charset=latin1','text':'x'}]}";
         Fuzz.bytes(
-                _ -> sound.replace("'", "\"").getBytes(UTF_8),
-                DocumentCodec::entries,
+                _ -> validResponse.replace("'", "\"").getBytes(UTF_8),
+                DocumentCodec::readEntries,
                 UncheckedIOException.class);
     }
 }

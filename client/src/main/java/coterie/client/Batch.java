@@ -48,8 +48,9 @@ public final class Batch {
     }
 
     /** Adds a {@linkplain Bucket#put write that replaces what was seen}. */
-    public <T> Batch put(Bucket<T> bucket, Versioned<T> seen, T value) {
-        return append("put", bucket, seen.key(), seen.version(), bucket.codec().encode(value));
+    public <T> Batch put(Bucket<T> bucket, Versioned<T> previous, T value) {
+        return append(
+                "put", bucket, previous.key(), previous.version(), bucket.codec().encode(value));
     }
 
     /** Adds a {@linkplain Bucket#add write that replaces nothing}. */
@@ -58,13 +59,13 @@ public final class Batch {
     }
 
     /** Adds a {@linkplain Bucket#delete delete of what was seen}. */
-    public <T> Batch delete(Bucket<T> bucket, Versioned<T> seen) {
-        if (seen.version() == null) {
+    public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
+        if (previous.version() == null) {
             // Without a context it would delete what has been written since.
-            items.add(new Item(bucket, seen.key(), false, null, null));
+            items.add(new Item(bucket, previous.key(), false, null, null));
             return this;
         }
-        return append("delete", bucket, seen.key(), seen.version(), null);
+        return append("delete", bucket, previous.key(), previous.version(), null);
     }
 
     /** Adds a {@linkplain MapBucket#getVersioned read of a map}. */
@@ -77,19 +78,19 @@ public final class Batch {
      * outcome, but with {@link MapChanges#once()} you can send the batch again.
      */
     public Batch update(MapBucket maps, String key, Consumer<MapChanges> changes) {
-        ObjectNode entry = entry("update", maps.bucket(), key);
+        ObjectNode entry = newEntry("update", maps.bucket(), key);
         MapChanges.of(changes).addTo(entry);
         items.add(new Item(maps.bucket(), key, false, null, (entry + "\n").getBytes(UTF_8)));
         return this;
     }
 
-    private static ObjectNode entry(String op, Bucket<?> bucket, String key) {
+    private static ObjectNode newEntry(String op, Bucket<?> bucket, String key) {
         Request.requireEncodable(key);
         return DocumentCodec.JSON
                 .createObjectNode()
                 .put("op", op)
                 .put("bucket", bucket.name())
-                .put("key", DocumentCodec.key(key));
+                .put("key", DocumentCodec.escapeKey(key));
     }
 
     private Batch append(
@@ -98,7 +99,7 @@ public final class Batch {
             String key,
             @Nullable String context,
             byte @Nullable [] value) {
-        ObjectNode entry = entry(op, bucket, key);
+        ObjectNode entry = newEntry(op, bucket, key);
         if (context != null) {
             entry.put("context", context);
         }
@@ -173,7 +174,7 @@ public final class Batch {
                                 + "'");
             }
             requireSuccess();
-            return bucket.merged(item.key(), values.stream(), context);
+            return bucket.mergeSiblings(item.key(), values.stream(), context);
         }
 
         /** Like {@link #get(Bucket)}, for the read of a map. */

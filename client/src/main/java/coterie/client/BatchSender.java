@@ -45,13 +45,13 @@ final class BatchSender {
 
     CompletableFuture<List<Result>> send() {
         CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
-        for (List<Integer> part : parts()) {
-            sent = sent.thenCompose(previous -> send(part, 1));
+        for (List<Integer> part : splitIntoParts()) {
+            sent = sent.thenCompose(ignored -> send(part, 1));
         }
-        return sent.thenApply(all -> List.of(results));
+        return sent.thenApply(ignored -> List.of(results));
     }
 
-    private List<List<Integer>> parts() {
+    private List<List<Integer>> splitIntoParts() {
         List<List<Integer>> parts = new ArrayList<>();
         List<Integer> part = List.of();
         long bytes = 0;
@@ -80,59 +80,63 @@ final class BatchSender {
         Request request =
                 Request.of("POST", "/v1/batch")
                         .withBody("application/x-ndjson", body.toByteArray());
-        Coterie patient =
+        Coterie partClient =
                 client.withTimeout(
                         client.timeout().multipliedBy(1 + part.size() / REQUESTS_PER_TIMEOUT));
         boolean isRead = part.stream().allMatch(i -> items.get(i).isRead());
-        return (isRead ? patient.send(request, Mode.READ_ONLY) : patient.send(request))
+        return (isRead ? partClient.send(request, Mode.READ_ONLY) : partClient.send(request))
                 .handle((response, failure) ->
                         failure == null
-                                ? received(part, response)
-                                : failed(part, CoterieException.of(failure)))
-                .thenCompose(again ->
-                        again.isEmpty() || attempt >= client.attempts()
+                                ? recordResults(part, response)
+                                : recordFailure(part, CoterieException.of(failure)))
+                .thenCompose(retries ->
+                        retries.isEmpty() || attempt >= client.attempts()
                                 ? CompletableFuture.completedFuture(null)
                                 : Threads.pause(RETRY_PAUSE.plus(RetryPauses.afterFailure(attempt)))
-                                        .thenCompose(paused -> send(again, attempt + 1)));
+                                        .thenCompose(ignored -> send(retries, attempt + 1)));
     }
 
     /** The whole request was already retried as far as is safe. */
-    private List<Integer> failed(List<Integer> part, CoterieException failure) {
+    private List<Integer> recordFailure(List<Integer> part, CoterieException failure) {
         for (int i : part) {
             Item item = items.get(i);
             results[i] =
                     new Result(
-                            item, List.of(), null, item.isRead() ? failure.notApplied() : failure);
+                            item,
+                            List.of(),
+                            null,
+                            item.isRead() ? failure.asNotApplied() : failure);
         }
         return List.of();
     }
 
     /** Stores the results, and returns the requests to send again. */
-    private List<Integer> received(List<Integer> part, Response response) {
+    private List<Integer> recordResults(List<Integer> part, Response response) {
         if (response.status() != 200) {
-            return failed(part, response.problem());
+            return recordFailure(part, response.problem());
         }
         byte[] body = response.body();
         int from = 0;
-        for (int at = 0; at < part.size(); at++) {
+        for (int position = 0; position < part.size(); position++) {
             int to = from;
             while (to < body.length && body[to] != '\n') {
                 to++;
             }
             try {
-                results[part.get(at)] =
-                        result(items.get(part.get(at)), Arrays.copyOfRange(body, from, to));
+                results[part.get(position)] =
+                        parseResult(
+                                items.get(part.get(position)), Arrays.copyOfRange(body, from, to));
             } catch (IOException | UncheckedIOException e) {
-                return failed(
-                        part.subList(at, part.size()),
+                return recordFailure(
+                        part.subList(position, part.size()),
                         CoterieException.unreachable("the response is incomplete", e, true));
             }
             from = Math.min(to + 1, body.length);
         }
-        return retriable(part);
+        return retriableRequests(part);
     }
 
-    private static Result result(Item item, byte[] line) throws IOException {
+    private static Result parseResult(Item item, byte[] line) throws IOException {
         int status = 0;
         String context = null;
         JsonNode problem = null;
@@ -163,34 +167,34 @@ final class BatchSender {
         return new Result(item, values(item.value(), line), context, null);
     }
 
-    private static List<byte[]> values(byte @Nullable [] written, byte[] line) {
-        return written != null
-                ? List.of(written)
-                : DocumentCodec.entries(line).stream()
+    private static List<byte[]> values(byte @Nullable [] writtenValue, byte[] line) {
+        return writtenValue != null
+                ? List.of(writtenValue)
+                : DocumentCodec.readEntries(line).stream()
                         .flatMap(sibling -> sibling.value().stream())
                         .toList();
     }
 
     /** A request is not retried after a later one for its key has run, since they would swap. */
-    private List<Integer> retriable(List<Integer> part) {
-        List<Integer> again = new ArrayList<>();
-        Set<List<String>> overtaken = new HashSet<>();
-        for (int at = part.size() - 1; at >= 0; at--) {
-            int i = part.get(at);
+    private List<Integer> retriableRequests(List<Integer> part) {
+        List<Integer> retries = new ArrayList<>();
+        Set<List<String>> keysWithLaterResult = new HashSet<>();
+        for (int position = part.size() - 1; position >= 0; position--) {
+            int i = part.get(position);
             List<String> key = List.of(items.get(i).bucket().name(), items.get(i).key());
-            boolean isSafe =
+            boolean canRetry =
                     results[i]
                             .failure()
                             .filter(failure ->
                                     CoterieException.isTransient(failure.status())
                                             && !failure.mayHaveApplied())
                             .isPresent();
-            if (isSafe && !overtaken.contains(key)) {
-                again.add(0, i);
+            if (canRetry && !keysWithLaterResult.contains(key)) {
+                retries.add(0, i);
             } else {
-                overtaken.add(key);
+                keysWithLaterResult.add(key);
             }
         }
-        return again;
+        return retries;
     }
 }

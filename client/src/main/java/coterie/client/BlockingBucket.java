@@ -33,13 +33,13 @@ public final class BlockingBucket<T> {
     }
 
     /** See {@link Bucket#put(Versioned, Object)}. */
-    public Versioned<T> put(Versioned<T> seen, T value) {
-        return await(bucket.put(seen, value));
+    public Versioned<T> put(Versioned<T> previous, T value) {
+        return await(bucket.put(previous, value));
     }
 
     /** See {@link Bucket#delete(Versioned)}. */
-    public Versioned<T> delete(Versioned<T> seen) {
-        return await(bucket.delete(seen));
+    public Versioned<T> delete(Versioned<T> previous) {
+        return await(bucket.delete(previous));
     }
 
     /** See {@link Bucket#add(String, Object)}. */
@@ -103,8 +103,8 @@ public final class BlockingBucket<T> {
     }
 
     /** See {@link Bucket#watch}. Interrupt the thread to stop waiting. */
-    public Versioned<T> watch(Versioned<T> seen) {
-        return await(bucket.watch(seen));
+    public Versioned<T> watch(Versioned<T> previous) {
+        return await(bucket.watch(previous));
     }
 
     /** The asynchronous bucket. */

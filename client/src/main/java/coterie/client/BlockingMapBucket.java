@@ -33,8 +33,8 @@ public final class BlockingMapBucket {
     }
 
     /** See {@link MapBucket#delete}. */
-    public Versioned<MapValue> delete(Versioned<MapValue> seen) {
-        return await(maps.delete(seen));
+    public Versioned<MapValue> delete(Versioned<MapValue> previous) {
+        return await(maps.delete(previous));
     }
 
     /** See {@link BlockingBucket#keys}. */
@@ -53,8 +53,8 @@ public final class BlockingMapBucket {
     }
 
     /** See {@link MapBucket#watch}. Interrupt the thread to stop waiting. */
-    public Versioned<MapValue> watch(Versioned<MapValue> seen) {
-        return await(maps.watch(seen));
+    public Versioned<MapValue> watch(Versioned<MapValue> previous) {
+        return await(maps.watch(previous));
     }
 
     /** The asynchronous bucket. */

@@ -34,13 +34,13 @@ public final class BlockingStrongBucket<T> {
     }
 
     /** See {@link StrongBucket#put(Versioned, Object)}. */
-    public Versioned<T> put(Versioned<T> seen, T value) {
-        return await(bucket.put(seen, value));
+    public Versioned<T> put(Versioned<T> previous, T value) {
+        return await(bucket.put(previous, value));
     }
 
     /** See {@link StrongBucket#delete(Versioned)}. */
-    public Versioned<T> delete(Versioned<T> seen) {
-        return await(bucket.delete(seen));
+    public Versioned<T> delete(Versioned<T> previous) {
+        return await(bucket.delete(previous));
     }
 
     /** See {@link StrongBucket#put(String, Object)}. */
@@ -119,8 +119,8 @@ public final class BlockingStrongBucket<T> {
     }
 
     /** See {@link StrongBucket#watch}. Interrupt the thread to stop waiting. */
-    public Versioned<T> watch(Versioned<T> seen) {
-        return await(bucket.watch(seen));
+    public Versioned<T> watch(Versioned<T> previous) {
+        return await(bucket.watch(previous));
     }
 
     /** The asynchronous bucket. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Bucket<T> {
 
-    private static final String CONTEXT = "Coterie-Context";
+    private static final String CONTEXT_HEADER = "Coterie-Context";
 
     private final Coterie client;
     private final String name;
@@ -44,21 +44,21 @@ public final class Bucket<T> {
      * write never inherits the expiry of the value that it replaces.
      */
     public Bucket<T> expiring(Duration ttl) {
-        return with(WriteExpiry.after(ttl));
+        return withExpiry(WriteExpiry.after(ttl));
     }
 
     /** Returns a view of this bucket whose writes expire at this time. */
     public Bucket<T> expiringAt(Instant time) {
-        return with(new WriteExpiry(null, time));
+        return withExpiry(new WriteExpiry(null, time));
     }
 
     /** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
     public Bucket<T> neverExpiring() {
-        return with(WriteExpiry.NONE);
+        return withExpiry(WriteExpiry.NONE);
     }
 
-    private Bucket<T> with(WriteExpiry other) {
-        return new Bucket<>(client, name, codec, merge, other);
+    private Bucket<T> withExpiry(WriteExpiry newExpiry) {
+        return new Bucket<>(client, name, codec, merge, newExpiry);
     }
 
     WriteExpiry expiry() {
@@ -73,31 +73,32 @@ public final class Bucket<T> {
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
         return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
-                .thenApply(WriteExpiry::reported);
+                .thenApply(WriteExpiry::reportedExpiry);
     }
 
     /**
      * Reads when a key's value expires. The result is empty if it does not, or there is no value.
      */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
-        return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reported);
+        return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reportedExpiry);
     }
 
     /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return Cancellation.map(
                 client.send(request("GET", key)),
-                response -> merged(key, siblings(response), response.header(CONTEXT)));
+                response ->
+                        mergeSiblings(key, siblings(response), response.header(CONTEXT_HEADER)));
     }
 
-    Versioned<T> merged(String key, Stream<byte[]> siblings, @Nullable String context) {
+    Versioned<T> mergeSiblings(String key, Stream<byte[]> siblings, @Nullable String context) {
         return new Versioned<>(
                 key, siblings.map(bytes -> decode(key, bytes)).reduce(merge), context);
     }
 
     private T decode(String key, byte[] bytes) {
         return Objects.requireNonNull(
-                codec.decode(key, bytes), () -> Codec.undecodable(key) + ": it is null");
+                codec.decode(key, bytes), () -> Codec.decodeFailureMessage(key) + ": it is null");
     }
 
     private static Stream<byte[]> siblings(Response response) {
@@ -106,7 +107,8 @@ public final class Bucket<T> {
         }
         byte[] body = response.successful().body();
         return response.status() == 300
-                ? DocumentCodec.entries(body).stream().flatMap(sibling -> sibling.value().stream())
+                ? DocumentCodec.readEntries(body).stream()
+                        .flatMap(sibling -> sibling.value().stream())
                 : Stream.of(body);
     }
 
@@ -115,20 +117,20 @@ public final class Bucket<T> {
      * concurrent write becomes a sibling, which the next read merges.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
-        return get(key).thenCompose(read -> put(read, change.apply(read.value())));
+        return get(key).thenCompose(current -> put(current, change.apply(current.value())));
     }
 
     /** Replaces what was seen, and nothing else. */
-    public CompletableFuture<Versioned<T>> put(Versioned<T> seen, T value) {
+    public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         return client.send(
-                        expiry.addTo(request("PUT", seen.key()))
-                                .with(CONTEXT, seen.version())
+                        expiry.addTo(request("PUT", previous.key()))
+                                .with(CONTEXT_HEADER, previous.version())
                                 .withBody(codec.contentType(), codec.encode(value)))
                 .thenApply(response ->
                         new Versioned<>(
-                                seen.key(),
+                                previous.key(),
                                 Optional.of(value),
-                                expiry.confirmed(response).header(CONTEXT)));
+                                expiry.requireExpiryApplied(response).header(CONTEXT_HEADER)));
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */
@@ -137,17 +139,18 @@ public final class Bucket<T> {
     }
 
     /** Deletes what was seen, and nothing else. */
-    public CompletableFuture<Versioned<T>> delete(Versioned<T> seen) {
-        if (seen.version() == null) {
+    public CompletableFuture<Versioned<T>> delete(Versioned<T> previous) {
+        if (previous.version() == null) {
             // Without a context it would delete what has been written since.
-            return CompletableFuture.completedFuture(seen);
+            return CompletableFuture.completedFuture(previous);
         }
-        return client.send(request("DELETE", seen.key()).with(CONTEXT, seen.version()))
+        return client.send(
+                        request("DELETE", previous.key()).with(CONTEXT_HEADER, previous.version()))
                 .thenApply(response ->
                         new Versioned<>(
-                                seen.key(),
+                                previous.key(),
                                 Optional.empty(),
-                                response.successful().header(CONTEXT)));
+                                response.successful().header(CONTEXT_HEADER)));
     }
 
     /**
@@ -162,11 +165,11 @@ public final class Bucket<T> {
     public CompletableFuture<RangePage<T>> range(Range range) {
         return Cancellation.map(
                 client.forListing().send(range.request(path)),
-                response -> RangePage.parse(range, response, this::decoded));
+                response -> RangePage.parse(range, response, this::decodeEntry));
     }
 
-    private Versioned<T> decoded(DocumentCodec.Entry entry) {
-        return merged(entry.key(), entry.values().stream(), entry.version());
+    private Versioned<T> decodeEntry(DocumentCodec.Entry entry) {
+        return mergeSiblings(entry.key(), entry.values().stream(), entry.version());
     }
 
     /**
@@ -197,20 +200,29 @@ public final class Bucket<T> {
     /** Like {@link #changes(String)}, with a filter, a limit or a wait. */
     public CompletableFuture<ChangePage<T>> changes(String cursor, ChangeOptions options) {
         // Like strong keys, a feed always reads a majority.
-        return ChangeRequests.page(
-                client.forStrongKeys()::sendWaiting, name, false, cursor, options, this::decoded);
+        return ChangeRequests.readPage(
+                client.withoutConsistencyHeaders()::sendLongPoll,
+                name,
+                false,
+                cursor,
+                options,
+                this::decodeEntry);
     }
 
     /**
      * Waits until a key differs from what was seen, and reads it. The bucket needs no feed. Cancel
      * the result to stop waiting.
      */
-    public CompletableFuture<Versioned<T>> watch(Versioned<T> seen) {
+    public CompletableFuture<Versioned<T>> watch(Versioned<T> previous) {
         return ChangeRequests.watch(
-                client::sendWaiting,
-                request("GET", seen.key()),
-                seen,
-                response -> merged(seen.key(), siblings(response), response.header(CONTEXT)));
+                client::sendLongPoll,
+                request("GET", previous.key()),
+                previous,
+                response ->
+                        mergeSiblings(
+                                previous.key(),
+                                siblings(response),
+                                response.header(CONTEXT_HEADER)));
     }
 
     /** Returns a view of this bucket whose methods wait for their result. */

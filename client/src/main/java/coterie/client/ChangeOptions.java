@@ -35,7 +35,7 @@ public final class ChangeOptions {
 
     /** Selects the keys with this prefix. */
     public ChangeOptions prefix(String prefix) {
-        return with("prefix", Request.escape(DocumentCodec.key(prefix)));
+        return with("prefix", Request.escape(DocumentCodec.escapeKey(prefix)));
     }
 
     /** Selects one of several disjoint parts of the keys, counted from 1. */
@@ -68,14 +68,14 @@ public final class ChangeOptions {
         return new ChangeOptions(parameters, wait, Objects.requireNonNull(handler));
     }
 
-    void undecodable(String key, RuntimeException failure) {
+    void reportUndecodable(String key, RuntimeException failure) {
         onUndecodable.accept(key, failure);
     }
 
     private ChangeOptions with(String name, String value) {
-        Map<String, String> more = new TreeMap<>(parameters);
-        more.put(name, value);
-        return new ChangeOptions(more, wait, onUndecodable);
+        Map<String, String> updated = new TreeMap<>(parameters);
+        updated.put(name, value);
+        return new ChangeOptions(updated, wait, onUndecodable);
     }
 
     Duration waitTime() {

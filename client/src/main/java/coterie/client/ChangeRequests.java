@@ -22,8 +22,8 @@ final class ChangeRequests {
         CompletableFuture<Response> send(Request request, Duration wait);
     }
 
-    static <T> CompletableFuture<ChangePage<T>> page(
-            Sender client,
+    static <T> CompletableFuture<ChangePage<T>> readPage(
+            Sender sender,
             String bucket,
             boolean isStrong,
             String cursor,
@@ -40,7 +40,7 @@ final class ChangeRequests {
                                         + options.query())
                         .with("Last-Event-ID", cursor);
         return Cancellation.map(
-                client.send(request, options.waitTime()),
+                sender.send(request, options.waitTime()),
                 response -> parse(response.successful().body(), options, decode));
     }
 
@@ -55,11 +55,11 @@ final class ChangeRequests {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
-                    DocumentCodec.Entry entry = DocumentCodec.event(parser, body);
+                    DocumentCodec.Entry entry = DocumentCodec.readEntry(parser, body);
                     try {
                         events.add(decode.apply(entry));
                     } catch (RuntimeException e) {
-                        options.undecodable(entry.key(), e);
+                        options.reportUndecodable(entry.key(), e);
                     }
                 } else if (token == JsonToken.VALUE_STRING
                         && "cursor".equals(parser.currentName())) {
@@ -76,42 +76,48 @@ final class ChangeRequests {
 
     /** Reads a key until it differs from what was seen, or the result is cancelled. */
     static <T> CompletableFuture<Versioned<T>> watch(
-            Sender client,
-            Request read,
-            Versioned<T> seen,
+            Sender sender,
+            Request readRequest,
+            Versioned<T> previous,
             Function<Response, Versioned<T>> decode) {
-        Watch<T> watch = new Watch<>(client, read, seen, decode, new CompletableFuture<>());
-        watch.take(client.send(read, Duration.ZERO));
+        Watch<T> watch =
+                new Watch<>(sender, readRequest, previous, decode, new CompletableFuture<>());
+        watch.awaitResponse(sender.send(readRequest, Duration.ZERO));
         return watch.result();
     }
 
     private record Watch<T>(
-            Sender client,
-            Request read,
-            Versioned<T> seen,
+            Sender sender,
+            Request readRequest,
+            Versioned<T> previous,
             Function<Response, Versioned<T>> decode,
             CompletableFuture<Versioned<T>> result) {
-        void take(CompletableFuture<Response> pending) {
+        void awaitResponse(CompletableFuture<Response> pending) {
             Cancellation.propagate(result, pending);
             var unused =
-                    pending.thenAccept(this::judge)
+                    pending.thenAccept(this::onResponse)
                             .exceptionally(failure -> {
                                 result.completeExceptionally(failure);
                                 return null;
                             });
         }
 
-        private void judge(Response response) {
-            Versioned<T> now = response.status() == 304 ? seen : decode.apply(response);
-            if (now.value().isPresent() != seen.value().isPresent()
-                    || (now.value().isPresent()
-                            && !Objects.equals(now.version(), seen.version()))) {
-                result.complete(now);
+        private void onResponse(Response response) {
+            Versioned<T> current = response.status() == 304 ? previous : decode.apply(response);
+            if (current.value().isPresent() != previous.value().isPresent()
+                    || (current.value().isPresent()
+                            && !Objects.equals(current.version(), previous.version()))) {
+                result.complete(current);
             } else if (!result.isDone()) {
-                Request waiting =
-                        Request.of("GET", read.target() + "?wait=" + WATCH_WAIT.toSeconds() + "s")
+                Request longPoll =
+                        Request.of(
+                                        "GET",
+                                        readRequest.target()
+                                                + "?wait="
+                                                + WATCH_WAIT.toSeconds()
+                                                + "s")
                                 .with("If-None-Match", response.header("ETag"));
-                take(client.send(waiting, WATCH_WAIT));
+                awaitResponse(sender.send(longPoll, WATCH_WAIT));
             }
         }
     }

@@ -64,15 +64,15 @@ public record Codec<T>(
         try {
             return decoder.apply(bytes);
         } catch (IOException e) {
-            throw new UncheckedIOException(undecodable(key) + ": " + e, e);
+            throw new UncheckedIOException(decodeFailureMessage(key) + ": " + e, e);
         } catch (RuntimeException e) {
             // The application may catch its own type of exception.
-            e.addSuppressed(new IOException(undecodable(key)));
+            e.addSuppressed(new IOException(decodeFailureMessage(key)));
             throw e;
         }
     }
 
-    static String undecodable(String key) {
+    static String decodeFailureMessage(String key) {
         return "cannot decode the value of '" + key + "'";
     }
 }

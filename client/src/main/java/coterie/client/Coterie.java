@@ -28,20 +28,20 @@ import org.jspecify.annotations.Nullable;
 public final class Coterie implements AutoCloseable {
 
     /** The client waits so much longer than a node, so that the node can report its own timeout. */
-    private static final Duration GRACE = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(2);
 
     private static final List<String> SESSION_HEADERS =
             List.of("Coterie-Consistency", "Coterie-Session");
     private static final List<String> QUORUM_HEADERS =
             List.of("Coterie-N", "Coterie-R", "Coterie-W", "Coterie-Quorum");
 
-    private final RequestDispatcher nodes;
+    private final RequestDispatcher dispatcher;
     private final Map<String, String> headers;
     private final Duration timeout;
 
-    private Coterie(RequestDispatcher nodes, Map<String, String> headers, Duration timeout) {
+    private Coterie(RequestDispatcher dispatcher, Map<String, String> headers, Duration timeout) {
         this.timeout = timeout;
-        this.nodes = nodes;
+        this.dispatcher = dispatcher;
         this.headers = headers;
     }
 
@@ -67,7 +67,7 @@ public final class Coterie implements AutoCloseable {
         private int maxConnections = 64;
         private Duration timeout = Duration.ofSeconds(10);
         private int attempts = 5;
-        private boolean probes;
+        private boolean probesBeforeWrites;
 
         private Builder(List<String> urls) {
             this.urls = urls;
@@ -90,13 +90,13 @@ public final class Coterie implements AutoCloseable {
         }
 
         /** Trusts only the CA certificates in a PEM file. */
-        public Builder trust(Path authorities) throws IOException, GeneralSecurityException {
+        public Builder trust(Path caFile) throws IOException, GeneralSecurityException {
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, null);
-            try (InputStream in = Files.newInputStream(authorities)) {
-                for (Certificate one :
+            try (InputStream in = Files.newInputStream(caFile)) {
+                for (Certificate certificate :
                         CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                    store.setCertificateEntry("authority-" + store.size(), one);
+                    store.setCertificateEntry("authority-" + store.size(), certificate);
                 }
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
@@ -143,7 +143,7 @@ public final class Coterie implements AutoCloseable {
          * is skipped for a node that has responded within the last second.
          */
         public Builder probeBeforeWrites() {
-            probes = true;
+            probesBeforeWrites = true;
             return this;
         }
 
@@ -152,7 +152,9 @@ public final class Coterie implements AutoCloseable {
             RequestDispatcher.checkUrls(urls);
             Transport transport = new Transport(HttpClients.acquire(tls, urls), maxConnections);
             return new Coterie(
-                    new RequestDispatcher(urls, transport, attempts, probes), headers, timeout);
+                    new RequestDispatcher(urls, transport, attempts, probesBeforeWrites),
+                    headers,
+                    timeout);
         }
     }
 
@@ -163,21 +165,22 @@ public final class Coterie implements AutoCloseable {
             view = view.with(header.getKey(), header.getValue());
         }
         String millis = options.headers().get(Options.TIMEOUT_HEADER);
-        Duration needed = millis == null ? Duration.ZERO : GRACE.plusMillis(Long.parseLong(millis));
-        return needed.compareTo(timeout) > 0 ? view.withTimeout(needed) : view;
+        Duration minTimeout =
+                millis == null ? Duration.ZERO : TIMEOUT_MARGIN.plusMillis(Long.parseLong(millis));
+        return minTimeout.compareTo(timeout) > 0 ? view.withTimeout(minTimeout) : view;
     }
 
     /** Returns a view of this client that adds a header to each request. */
     public Coterie with(String header, String value) {
-        Map<String, String> more = copyOfHeaders();
-        more.put(header, value);
-        return new Coterie(nodes, more, timeout);
+        Map<String, String> updated = copyOfHeaders();
+        updated.put(header, value);
+        return new Coterie(dispatcher, updated, timeout);
     }
 
-    Coterie without(List<String> names) {
-        Map<String, String> fewer = copyOfHeaders();
-        names.forEach(fewer::remove);
-        return new Coterie(nodes, fewer, timeout);
+    Coterie withoutHeaders(List<String> names) {
+        Map<String, String> remaining = copyOfHeaders();
+        names.forEach(remaining::remove);
+        return new Coterie(dispatcher, remaining, timeout);
     }
 
     private Map<String, String> copyOfHeaders() {
@@ -189,19 +192,19 @@ public final class Coterie implements AutoCloseable {
     /**
      * Strong keys are always linearizable, and a node rejects the options of ordinary keys there.
      */
-    Coterie forStrongKeys() {
-        return without(SESSION_HEADERS).without(QUORUM_HEADERS);
+    Coterie withoutConsistencyHeaders() {
+        return withoutHeaders(SESSION_HEADERS).withoutHeaders(QUORUM_HEADERS);
     }
 
     /** A listing has no session. A majority finds the keys that a session wrote. */
     Coterie forListing() {
-        Map<String, String> given = copyOfHeaders();
-        if (!"session".equals(given.get("Coterie-Consistency"))
-                && !given.containsKey("Coterie-Session")) {
+        Map<String, String> currentHeaders = copyOfHeaders();
+        if (!"session".equals(currentHeaders.get("Coterie-Consistency"))
+                && !currentHeaders.containsKey("Coterie-Session")) {
             return this;
         }
-        return without(SESSION_HEADERS)
-                .with("Coterie-R", given.getOrDefault("Coterie-R", "quorum"));
+        return withoutHeaders(SESSION_HEADERS)
+                .with("Coterie-R", currentHeaders.getOrDefault("Coterie-R", "quorum"));
     }
 
     /**
@@ -209,7 +212,7 @@ public final class Coterie implements AutoCloseable {
      * attempt}.
      */
     public Coterie withTimeout(Duration time) {
-        return new Coterie(nodes, headers, time);
+        return new Coterie(dispatcher, headers, time);
     }
 
     Duration timeout() {
@@ -217,7 +220,7 @@ public final class Coterie implements AutoCloseable {
     }
 
     int attempts() {
-        return nodes.attempts();
+        return dispatcher.attempts();
     }
 
     /** Returns a view of this client whose methods wait for their result. */
@@ -229,7 +232,7 @@ public final class Coterie implements AutoCloseable {
      * The same client for other members, by the {@code HOST:PORT} that {@code /v1/cluster} gives.
      */
     public Coterie at(String... addresses) {
-        return new Coterie(nodes.at(addresses), headers, timeout);
+        return new Coterie(dispatcher.withAddresses(addresses), headers, timeout);
     }
 
     /**
@@ -239,7 +242,7 @@ public final class Coterie implements AutoCloseable {
      *     however often
      */
     public <T> Bucket<T> bucket(String name, Codec<T> codec, BinaryOperator<T> merge) {
-        return new Bucket<>(this, name, codec, merge, WriteExpiry.OF_BUCKET);
+        return new Bucket<>(this, name, codec, merge, WriteExpiry.BUCKET_DEFAULT);
     }
 
     /** A bucket's maps of counters, sets, registers and flags. */
@@ -249,7 +252,8 @@ public final class Coterie implements AutoCloseable {
 
     /** A bucket's strong keys. */
     public <T> StrongBucket<T> strongBucket(String name, Codec<T> codec) {
-        return new StrongBucket<>(forStrongKeys(), name, codec, WriteExpiry.OF_BUCKET);
+        return new StrongBucket<>(
+                withoutConsistencyHeaders(), name, codec, WriteExpiry.BUCKET_DEFAULT);
     }
 
     /** Resets a bucket's properties to the defaults. Its keys stay. */
@@ -279,12 +283,12 @@ public final class Coterie implements AutoCloseable {
             List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
         List<? extends StrongKey<?>> distinct = keys.stream().distinct().toList();
         return RetryPauses.retryConflicts(
-                () -> TransactionScope.attempt(forStrongKeys(), distinct, body));
+                () -> TransactionScope.attempt(withoutConsistencyHeaders(), distinct, body));
     }
 
     /** Begins a transaction that is not retried after a conflict. See also {@link #transact}. */
     public Transaction transaction() {
-        return new Transaction(forStrongKeys());
+        return new Transaction(withoutConsistencyHeaders());
     }
 
     /** Begins a request for a lock that renews itself. */
@@ -297,22 +301,22 @@ public final class Coterie implements AutoCloseable {
      * holds it.
      */
     public CompletableFuture<Lock> lock(String name, String owner, Duration ttl) {
-        return Lock.take(this, name, owner, ttl, Duration.ZERO, new CompletableFuture<>());
+        return Lock.acquire(this, name, owner, ttl, Duration.ZERO, new CompletableFuture<>());
     }
 
     /** Sends any request of the HTTP API. A problem is returned as a response, not thrown. */
     public CompletableFuture<Response> send(Request request) {
-        return nodes.send(request.withDefaults(headers), timeout, Set.of());
+        return dispatcher.send(request.withDefaults(headers), timeout, Set.of());
     }
 
-    CompletableFuture<Response> sendWaiting(Request request, Duration wait) {
+    CompletableFuture<Response> sendLongPoll(Request request, Duration wait) {
         return wait.isZero()
                 ? send(request)
                 : withTimeout(timeout.plus(wait)).send(request, RequestDispatcher.Mode.UNQUEUED);
     }
 
     CompletableFuture<Response> send(Request request, RequestDispatcher.Mode mode) {
-        return nodes.send(request.withDefaults(headers), timeout, Set.of(mode));
+        return dispatcher.send(request.withDefaults(headers), timeout, Set.of(mode));
     }
 
     /**
@@ -329,6 +333,6 @@ public final class Coterie implements AutoCloseable {
      */
     @Override
     public void close() {
-        nodes.close();
+        dispatcher.close();
     }
 }

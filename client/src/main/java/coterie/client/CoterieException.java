@@ -32,18 +32,20 @@ public final class CoterieException extends RuntimeException {
     }
 
     /**
-     * @param followsDoubt whether an earlier attempt may have taken effect
+     * @param earlierAttemptMayHaveApplied whether an earlier attempt may have taken effect
      */
-    static CoterieException of(int status, JsonNode problem, boolean isRead, boolean followsDoubt) {
+    static CoterieException of(
+            int status, JsonNode problem, boolean isRead, boolean earlierAttemptMayHaveApplied) {
         String code = ProblemCodes.of(problem).orElse("http-" + status);
-        boolean didNothing =
+        boolean wasNotApplied =
                 problem.has("outcome")
                         ? problem.get("outcome").asText().equals("not-applied")
                         : status < 500
                                 || code.equals("not-ready")
                                 || code.equals("insufficient-storage");
         // A condition is judged after the request's id, so its failure speaks for all attempts.
-        boolean mayHaveApplied = !isRead && (!didNothing || (followsDoubt && status != 412));
+        boolean mayHaveApplied =
+                !isRead && (!wasNotApplied || (earlierAttemptMayHaveApplied && status != 412));
         String detail =
                 problem.path("detail").asText("the response is not a Coterie problem document");
         return new CoterieException(status, code, detail, mayHaveApplied, null);
@@ -65,7 +67,7 @@ public final class CoterieException extends RuntimeException {
         return status == 429 || (status >= 502 && status <= 504);
     }
 
-    CoterieException notApplied() {
+    CoterieException asNotApplied() {
         return new CoterieException(status, code, detail, false, getCause());
     }
 

@@ -46,18 +46,18 @@ final class DocumentCodec {
     record Entry(String key, List<byte[]> values, @Nullable String version) {}
 
     /** A key as it stands in a document. */
-    static String key(String key) {
+    static String escapeKey(String key) {
         return key.replace("%", "%25");
     }
 
     /** The entries of a document's one array, such as its siblings. Their keys are left empty. */
-    static List<Versioned<byte[]>> entries(byte[] document) {
+    static List<Versioned<byte[]>> readEntries(byte[] document) {
         List<Versioned<byte[]>> entries = new ArrayList<>();
         try (JsonParser parser = JSON.createParser(document)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
-                    entries.add(entry(parser, document));
+                    entries.add(readVersioned(parser, document));
                 }
             }
         } catch (IOException e) {
@@ -70,13 +70,14 @@ final class DocumentCodec {
         return entries;
     }
 
-    private static Versioned<byte[]> entry(JsonParser parser, byte[] document) throws IOException {
-        Entry entry = event(parser, document);
+    private static Versioned<byte[]> readVersioned(JsonParser parser, byte[] document)
+            throws IOException {
+        Entry entry = readEntry(parser, document);
         return new Versioned<>("", entry.values().stream().findFirst(), entry.version());
     }
 
     /** Reads an object that has a value, siblings or neither. */
-    static Entry event(JsonParser parser, byte[] document) throws IOException {
+    static Entry readEntry(JsonParser parser, byte[] document) throws IOException {
         if (parser.getParsingContext().getNestingDepth() > MAX_SIBLING_DEPTH) {
             throw new IOException(
                     "siblings are nested more than " + MAX_SIBLING_DEPTH + " levels deep");
@@ -94,7 +95,7 @@ final class DocumentCodec {
                 case "key" -> key = URLDecoder.decode(parser.getText().replace("+", "%2B"), UTF_8);
                 case "siblings" -> {
                     while (parser.nextToken() == JsonToken.START_OBJECT) {
-                        values.addAll(event(parser, document).values());
+                        values.addAll(readEntry(parser, document).values());
                     }
                 }
                 case "contentType" -> type = parser.getText();
@@ -108,7 +109,7 @@ final class DocumentCodec {
                                                     ? Charset.forName(charset.group(1))
                                                     : UTF_8);
                 }
-                case "json" -> value = embedded(parser, document);
+                case "json" -> value = readEmbeddedJson(parser, document);
                 default -> parser.skipChildren();
             }
         }
@@ -116,7 +117,7 @@ final class DocumentCodec {
     }
 
     /** With the blanks around it, which are the value's. */
-    private static byte[] embedded(JsonParser parser, byte[] document) throws IOException {
+    private static byte[] readEmbeddedJson(JsonParser parser, byte[] document) throws IOException {
         int from = (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren().finishToken();
         int to = (int) parser.currentLocation().getByteOffset();

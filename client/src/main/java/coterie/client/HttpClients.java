@@ -21,8 +21,8 @@ final class HttpClients {
 
     private HttpClients() {}
 
-    private static @Nullable HttpClient plain;
-    private static int plainUsers;
+    private static @Nullable HttpClient sharedPlaintextClient;
+    private static int sharedClientUsers;
 
     /**
      * Returns a client for these URLs, which is to be released. All that need no TLS share one, so
@@ -39,11 +39,12 @@ final class HttpClients {
         if (urls.stream().anyMatch(url -> url.startsWith("https:"))) {
             return (tls == null ? builder : builder.sslContext(tls)).build();
         }
-        if (plain == null) {
-            plain = builder.sslContext(emptyContext()).sslParameters(new SSLParameters()).build();
+        if (sharedPlaintextClient == null) {
+            sharedPlaintextClient =
+                    builder.sslContext(emptyContext()).sslParameters(new SSLParameters()).build();
         }
-        plainUsers++;
-        return plain;
+        sharedClientUsers++;
+        return sharedPlaintextClient;
     }
 
     /** It spares a command the reading of the system's CA certificates. */
@@ -61,11 +62,11 @@ final class HttpClients {
      * Closes the client's connections once their requests have ended, unless it has other users.
      */
     static synchronized void release(HttpClient client) {
-        if (client.equals(plain)) {
-            if (--plainUsers > 0) {
+        if (client.equals(sharedPlaintextClient)) {
+            if (--sharedClientUsers > 0) {
                 return;
             }
-            plain = null;
+            sharedPlaintextClient = null;
         }
         try {
             HttpClient.class.getMethod("shutdown").invoke(client);

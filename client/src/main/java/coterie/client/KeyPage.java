@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 public record KeyPage(List<String> keys, @Nullable String next) {
 
     /**
-     * @param pages reads the page after a key, or the first for null
+     * @param fetchPage reads the page after a key, or the first for null
      */
-    static Stream<String> stream(Function<@Nullable String, KeyPage> pages) {
+    static Stream<String> stream(Function<@Nullable String, KeyPage> fetchPage) {
         Iterator<String> keys =
                 new Iterator<>() {
                     private Iterator<String> page = Collections.emptyIterator();
@@ -36,9 +36,9 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                     @Override
                     public boolean hasNext() {
                         while (!page.hasNext() && !isLast) {
-                            KeyPage read = pages.apply(after);
-                            page = read.keys().iterator();
-                            after = read.next();
+                            KeyPage nextPage = fetchPage.apply(after);
+                            page = nextPage.keys().iterator();
+                            after = nextPage.next();
                             isLast = after == null;
                         }
                         return page.hasNext();
@@ -61,7 +61,7 @@ public record KeyPage(List<String> keys, @Nullable String next) {
             @Nullable String after) {
         String query =
                 "?prefix="
-                        + Request.escape(DocumentCodec.key(prefix))
+                        + Request.escape(DocumentCodec.escapeKey(prefix))
                         + (after == null ? "" : "&after=" + Request.escape(after));
         return Cancellation.map(
                 send.apply(Request.of("GET", path + query)),

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  */
 public final class Lock implements AutoCloseable {
 
-    static final String FENCE_HEADER = "Coterie-Fence";
+    static final String FENCING_TOKEN_HEADER = "Coterie-Fence";
 
     /** A renewal has two thirds of the lease to succeed. */
     private static final int RENEWALS_PER_TTL = 3;
@@ -44,7 +44,7 @@ public final class Lock implements AutoCloseable {
      * @param wait at most what a node allows
      * @param abandoned ends the wait when it completes
      */
-    static CompletableFuture<Lock> take(
+    static CompletableFuture<Lock> acquire(
             Coterie client,
             String name,
             String owner,
@@ -60,14 +60,17 @@ public final class Lock implements AutoCloseable {
                         ttl.toMillis() + "ms",
                         "wait",
                         wait.toMillis() + "ms");
-        Coterie patient = client.forStrongKeys().withTimeout(client.timeout().plus(wait));
+        Coterie waitingClient =
+                client.withoutConsistencyHeaders().withTimeout(client.timeout().plus(wait));
         Request request = request("POST", name, body);
-        CompletableFuture<Response> sent =
-                wait.isZero() ? patient.send(request) : patient.send(request, Mode.UNQUEUED);
+        CompletableFuture<Response> pendingResponse =
+                wait.isZero()
+                        ? waitingClient.send(request)
+                        : waitingClient.send(request, Mode.UNQUEUED);
         if (!wait.isZero()) {
-            Cancellation.propagate(abandoned, sent);
+            Cancellation.propagate(abandoned, pendingResponse);
         }
-        return sent.thenApply(response ->
+        return pendingResponse.thenApply(response ->
                 new Lock(
                         client,
                         name,
@@ -83,17 +86,17 @@ public final class Lock implements AutoCloseable {
 
     /** A client whose requests to strong keys are rejected once a later holder has touched them. */
     public Coterie fenced() {
-        return client.with(FENCE_HEADER, name + "=" + token);
+        return client.with(FENCING_TOKEN_HEADER, name + "=" + token);
     }
 
     /**
      * Whether the lock is neither released nor lost, and its lease has not run out by this clock.
      */
     public boolean isHeld() {
-        return !hasEnded.get() && !leaseLeft().isNegative();
+        return !hasEnded.get() && !remainingLease().isNegative();
     }
 
-    private Duration leaseLeft() {
+    private Duration remainingLease() {
         return ttl.minusNanos(System.nanoTime() - leasedAtNanos);
     }
 
@@ -102,9 +105,10 @@ public final class Lock implements AutoCloseable {
         return renew(client);
     }
 
-    private CompletableFuture<Void> renew(Coterie through) {
+    private CompletableFuture<Void> renew(Coterie renewalClient) {
         long sentNanos = System.nanoTime();
-        return through.forStrongKeys()
+        return renewalClient
+                .withoutConsistencyHeaders()
                 .send(request("PUT", name, Map.of("token", token)), Mode.UNQUEUED)
                 .thenAccept(response -> {
                     response.successful();
@@ -115,40 +119,42 @@ public final class Lock implements AutoCloseable {
     /**
      * Starts the renewals. After a long wait, the lease must be confirmed before it is relied on.
      */
-    CompletableFuture<Lock> keepRenewed(Consumer<CoterieException> onLoss) {
-        boolean isFresh = leaseLeft().compareTo(ttl.minus(interval())) > 0;
-        return (isFresh ? CompletableFuture.<Void>completedFuture(null) : renew())
+    CompletableFuture<Lock> startRenewals(Consumer<CoterieException> onLoss) {
+        boolean isRenewalNotYetDue = remainingLease().compareTo(ttl.minus(renewalInterval())) > 0;
+        return (isRenewalNotYetDue ? CompletableFuture.<Void>completedFuture(null) : renew())
                 .thenApply(confirmed -> {
-                    renewAfter(leaseLeft().minus(ttl).plus(interval()), onLoss);
-                    watchLease(onLoss);
+                    renewAfter(remainingLease().minus(ttl).plus(renewalInterval()), onLoss);
+                    monitorLeaseExpiry(onLoss);
                     return this;
                 });
     }
 
-    private Duration interval() {
+    private Duration renewalInterval() {
         return ttl.dividedBy(RENEWALS_PER_TTL);
     }
 
     /** An attempt is short, so that a frozen node leaves time to try another one. */
     private void renewAfter(Duration pause, Consumer<CoterieException> onLoss) {
         var unused =
-                Threads.after(
+                Threads.schedule(
                         pause,
                         () -> {
                             if (hasEnded.get()) {
                                 return;
                             }
                             var unusedRenewal =
-                                    renew(client.withTimeout(interval()))
+                                    renew(client.withTimeout(renewalInterval()))
                                             .whenComplete((renewed, failure) -> {
                                                 if (failure == null) {
                                                     renewAfter(
-                                                            leaseLeft().minus(ttl).plus(interval()),
+                                                            remainingLease()
+                                                                    .minus(ttl)
+                                                                    .plus(renewalInterval()),
                                                             onLoss);
                                                 } else if (failure.getCause()
                                                                 instanceof CoterieException problem
                                                         && problem.status() == 409) {
-                                                    lost(problem, onLoss);
+                                                    markLost(problem, onLoss);
                                                 } else {
                                                     renewAfter(RetryPauses.afterFailure(1), onLoss);
                                                 }
@@ -156,10 +162,10 @@ public final class Lock implements AutoCloseable {
                         });
     }
 
-    private void watchLease(Consumer<CoterieException> onLoss) {
-        Duration left = leaseLeft();
-        if (left.isNegative()) {
-            lost(
+    private void monitorLeaseExpiry(Consumer<CoterieException> onLoss) {
+        Duration remaining = remainingLease();
+        if (remaining.isNegative()) {
+            markLost(
                     new CoterieException(
                             0,
                             "lost",
@@ -168,21 +174,24 @@ public final class Lock implements AutoCloseable {
                             null),
                     onLoss);
         } else if (!hasEnded.get()) {
-            var unused = Threads.after(left.plusMillis(1), () -> watchLease(onLoss));
+            var unused =
+                    Threads.schedule(remaining.plusMillis(1), () -> monitorLeaseExpiry(onLoss));
         }
     }
 
     /** The callback has a thread of its own, so that busy callback threads cannot delay it. */
-    private void lost(CoterieException cause, Consumer<CoterieException> onLoss) {
+    private void markLost(CoterieException cause, Consumer<CoterieException> onLoss) {
         if (hasEnded.compareAndSet(false, true)) {
-            Threads.named("coterie-lock-lost").newThread(() -> onLoss.accept(cause)).start();
+            Threads.daemonFactory("coterie-lock-lost")
+                    .newThread(() -> onLoss.accept(cause))
+                    .start();
         }
     }
 
     /** Ends the renewals and frees the lock. It has no effect on a later holder. */
     public CompletableFuture<Void> release() {
         hasEnded.set(true);
-        return client.forStrongKeys()
+        return client.withoutConsistencyHeaders()
                 .send(Request.of("DELETE", path(name) + "?token=" + token), Mode.UNQUEUED)
                 .thenAccept(Response::successful);
     }

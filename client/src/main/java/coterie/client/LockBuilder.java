@@ -66,7 +66,8 @@ public final class LockBuilder {
         Consumer<CoterieException> callback = onLoss;
         CompletableFuture<Void> abandoned = new CompletableFuture<>();
         CompletableFuture<Lock> acquired =
-                take(owner, ttl, wait, abandoned).thenCompose(lock -> lock.keepRenewed(callback));
+                acquireWithin(owner, ttl, wait, abandoned)
+                        .thenCompose(lock -> lock.startRenewals(callback));
         CompletableFuture<Lock> result = acquired.copy();
         // A lock that nobody waits for any more would otherwise be renewed indefinitely.
         var unused =
@@ -77,17 +78,18 @@ public final class LockBuilder {
         return result;
     }
 
-    private CompletableFuture<Lock> take(
-            String holder, Duration lease, Duration left, CompletableFuture<Void> abandoned) {
-        if (left.compareTo(MAX_WAIT) <= 0) {
-            return Lock.take(client, name, holder, lease, left, abandoned);
+    private CompletableFuture<Lock> acquireWithin(
+            String holder, Duration lease, Duration maxWait, CompletableFuture<Void> abandoned) {
+        if (maxWait.compareTo(MAX_WAIT) <= 0) {
+            return Lock.acquire(client, name, holder, lease, maxWait, abandoned);
         }
-        long sinceNanos = System.nanoTime();
-        return Lock.take(client, name, holder, lease, MAX_WAIT, abandoned)
+        long startNanos = System.nanoTime();
+        return Lock.acquire(client, name, holder, lease, MAX_WAIT, abandoned)
                 .exceptionallyCompose(failure -> {
-                    Duration rest = left.minusNanos(System.nanoTime() - sinceNanos);
-                    return CoterieException.hasCode(failure, "locked") && !rest.isNegative()
-                            ? take(holder, lease, rest, abandoned)
+                    Duration remainingWait = maxWait.minusNanos(System.nanoTime() - startNanos);
+                    return CoterieException.hasCode(failure, "locked")
+                                    && !remainingWait.isNegative()
+                            ? acquireWithin(holder, lease, remainingWait, abandoned)
                             : CompletableFuture.failedFuture(failure);
                 });
     }

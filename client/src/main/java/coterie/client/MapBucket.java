@@ -25,7 +25,7 @@ public final class MapBucket {
     MapBucket(Coterie client, String name) {
         this.client = client;
         // A map has no siblings but plain values, which cannot be decoded.
-        this.bucket = client.bucket(name, CODEC, (one, other) -> one);
+        this.bucket = client.bucket(name, CODEC, (first, second) -> first);
     }
 
     /** Reads a map. A key without a value is {@link MapValue#EMPTY}. */
@@ -55,8 +55,8 @@ public final class MapBucket {
     }
 
     /** See {@link Bucket#delete}. */
-    public CompletableFuture<Versioned<MapValue>> delete(Versioned<MapValue> seen) {
-        return bucket.delete(seen);
+    public CompletableFuture<Versioned<MapValue>> delete(Versioned<MapValue> previous) {
+        return bucket.delete(previous);
     }
 
     /** See {@link Bucket#range}. */
@@ -75,8 +75,8 @@ public final class MapBucket {
     }
 
     /** See {@link Bucket#watch}. */
-    public CompletableFuture<Versioned<MapValue>> watch(Versioned<MapValue> seen) {
-        return bucket.watch(seen);
+    public CompletableFuture<Versioned<MapValue>> watch(Versioned<MapValue> previous) {
+        return bucket.watch(previous);
     }
 
     /** Returns a view of this bucket whose methods wait for their result. */

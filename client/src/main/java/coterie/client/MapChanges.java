@@ -29,18 +29,19 @@ public final class MapChanges {
     /** Adds to a counter. Concurrent increments all count. */
     public MapChanges increment(String field, long amount) {
         ObjectNode amounts = json.withObjectProperty("increment");
-        amounts.put(checked(field), Math.addExact(amounts.path(field).longValue(), amount));
+        amounts.put(
+                requireEncodable(field), Math.addExact(amounts.path(field).longValue(), amount));
         return this;
     }
 
     /** Adds elements to a set. This wins over a concurrent removal. */
     public MapChanges add(String field, String... elements) {
-        return append(json.withObjectProperty("add"), checked(field), elements);
+        return append(json.withObjectProperty("add"), requireEncodable(field), elements);
     }
 
     /** Removes elements from a set, if they are present. */
     public MapChanges remove(String field, String... elements) {
-        return append(json.withObjectProperty("remove"), checked(field), elements);
+        return append(json.withObjectProperty("remove"), requireEncodable(field), elements);
     }
 
     /**
@@ -49,7 +50,7 @@ public final class MapChanges {
     public MapChanges assign(String field, @Nullable Object value) {
         String text =
                 value == null ? "null" : new String(Codec.json(Object.class).encode(value), UTF_8);
-        json.withObjectProperty("assign").putRawValue(checked(field), new RawValue(text));
+        json.withObjectProperty("assign").putRawValue(requireEncodable(field), new RawValue(text));
         return this;
     }
 
@@ -96,12 +97,12 @@ public final class MapChanges {
 
     private MapChanges append(ObjectNode parent, String name, String... strings) {
         for (String string : strings) {
-            parent.withArrayProperty(name).add(checked(string));
+            parent.withArrayProperty(name).add(requireEncodable(string));
         }
         return this;
     }
 
-    private static String checked(String text) {
+    private static String requireEncodable(String text) {
         Request.requireEncodable(text);
         return text;
     }

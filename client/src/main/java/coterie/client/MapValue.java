@@ -29,7 +29,7 @@ public record MapValue(
     /** What a key without a value has. */
     public static final MapValue EMPTY = new MapValue(Map.of(), Map.of(), Map.of(), Set.of());
 
-    private static final List<String> MEMBERS = List.of("counters", "sets", "registers", "flags");
+    private static final List<String> SECTIONS = List.of("counters", "sets", "registers", "flags");
 
     /**
      * Returns a counter's value.
@@ -68,7 +68,7 @@ public record MapValue(
         } catch (IOException e) {
             throw notAMap(e);
         }
-        if (map.isEmpty() || MEMBERS.stream().filter(map::has).count() != map.size()) {
+        if (map.isEmpty() || SECTIONS.stream().filter(map::has).count() != map.size()) {
             throw notAMap(null);
         }
         return new MapValue(

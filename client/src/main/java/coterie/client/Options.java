@@ -32,12 +32,12 @@ public final class Options {
 
     /** Sets the number of replicas of each key, from 1 to 9. */
     public Options n(int replicas) {
-        return with("Coterie-N", count("n", replicas));
+        return with("Coterie-N", formatReplicaCount("n", replicas));
     }
 
     /** Sets how many replicas must respond to a read or a listing, from 1 to N. */
     public Options r(int replicas) {
-        return with("Coterie-R", count("r", replicas));
+        return with("Coterie-R", formatReplicaCount("r", replicas));
     }
 
     /** Sets how many replicas must respond to a read or a listing. */
@@ -47,7 +47,7 @@ public final class Options {
 
     /** Sets how many replicas must store a write, from 1 to N. */
     public Options w(int replicas) {
-        return with("Coterie-W", count("w", replicas));
+        return with("Coterie-W", formatReplicaCount("w", replicas));
     }
 
     /** Sets how many replicas must store a write. */
@@ -81,7 +81,7 @@ public final class Options {
         return with(TIMEOUT_HEADER, Long.toString(time.toMillis()));
     }
 
-    private static String count(String name, int replicas) {
+    private static String formatReplicaCount(String name, int replicas) {
         if (replicas < 1 || replicas > MAX_REPLICAS) {
             throw new IllegalArgumentException(
                     name + " is " + replicas + ", but must be from 1 to " + MAX_REPLICAS);
@@ -90,9 +90,9 @@ public final class Options {
     }
 
     private Options with(String header, String value) {
-        Map<String, String> more = new LinkedHashMap<>(headers);
-        more.put(header, value);
-        return new Options(more);
+        Map<String, String> updated = new LinkedHashMap<>(headers);
+        updated.put(header, value);
+        return new Options(updated);
     }
 
     Map<String, String> headers() {

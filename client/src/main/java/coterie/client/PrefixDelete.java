@@ -39,7 +39,7 @@ final class PrefixDelete {
             throw new IllegalArgumentException(
                     "the prefix is empty; deleteAll() deletes every key");
         }
-        return new PrefixDelete(send, attempts, path, DocumentCodec.key(prefix)).start();
+        return new PrefixDelete(send, attempts, path, DocumentCodec.escapeKey(prefix)).start();
     }
 
     private CompletableFuture<Long> start() {
@@ -51,14 +51,14 @@ final class PrefixDelete {
     private void deletePage() {
         var unused =
                 send.apply(Request.of("DELETE", cursor.target()))
-                        .thenAccept(this::received)
+                        .thenAccept(this::onResponse)
                         .exceptionally(failure -> {
                             result.completeExceptionally(failure);
                             return null;
                         });
     }
 
-    private void received(Response response) {
+    private void onResponse(Response response) {
         JsonNode page = response.json();
         if (result.isDone()) {
             return;
@@ -66,14 +66,14 @@ final class PrefixDelete {
         if (CoterieException.isTransient(response.status())
                 && page.has("deleted")
                 && cursor.recordFailure(page)) {
-            var unused = Threads.after(DeleteCursor.RETRY_PAUSE, this::deletePage);
+            var unused = Threads.schedule(DeleteCursor.RETRY_PAUSE, this::deletePage);
             return;
         }
         response.successful();
         if (cursor.advance(page)) {
             deletePage();
         } else {
-            result.complete(cursor.deleted());
+            result.complete(cursor.deletedCount());
         }
     }
 }

@@ -23,7 +23,7 @@ public final class Range {
 
     /** Selects the keys with this prefix, which begins with a collection and its {@code /}. */
     public static Range prefix(String prefix) {
-        return ALL.with("prefix", DocumentCodec.key(prefix));
+        return ALL.with("prefix", DocumentCodec.escapeKey(prefix));
     }
 
     /** Selects the keys in one partition, counted from 0. The bucket needs no collections. */
@@ -33,17 +33,17 @@ public final class Range {
 
     /** Sets an inclusive lower bound. */
     public Range from(String key) {
-        return with("from", DocumentCodec.key(key));
+        return with("from", DocumentCodec.escapeKey(key));
     }
 
     /** Sets an exclusive lower bound. */
     public Range after(String key) {
-        return with("after", DocumentCodec.key(key));
+        return with("after", DocumentCodec.escapeKey(key));
     }
 
     /** Sets an exclusive upper bound. */
     public Range before(String key) {
-        return with("before", DocumentCodec.key(key));
+        return with("before", DocumentCodec.escapeKey(key));
     }
 
     /** Reads the highest key first. */
@@ -57,18 +57,18 @@ public final class Range {
     }
 
     /** The rest of the range after a page's {@code next}, which is already in document form. */
-    Range rest(String next) {
+    Range remainderAfter(String next) {
         return with(parameters.containsKey("reverse") ? "before" : "after", next);
     }
 
     private Range with(String name, String value) {
-        Map<String, String> more = new TreeMap<>(parameters);
+        Map<String, String> updated = new TreeMap<>(parameters);
         if (name.equals("from") || name.equals("after")) {
-            more.remove("from");
-            more.remove("after");
+            updated.remove("from");
+            updated.remove("after");
         }
-        more.put(name, Request.escape(value));
-        return new Range(more);
+        updated.put(name, Request.escape(value));
+        return new Range(updated);
     }
 
     Request request(String path) {

@@ -26,9 +26,9 @@ public record RangePage<T>(List<Versioned<T>> entries, @Nullable Range next) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
-                    entries.add(decode.apply(DocumentCodec.event(parser, body)));
+                    entries.add(decode.apply(DocumentCodec.readEntry(parser, body)));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {
-                    next = range.rest(parser.getText());
+                    next = range.remainderAfter(parser.getText());
                 }
             }
         } catch (IOException e) {

@@ -31,10 +31,10 @@ public record Request(String method, String target, Map<String, String> headers,
     }
 
     Request withDefaults(Map<String, String> defaults) {
-        Map<String, String> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        all.putAll(defaults);
-        all.putAll(headers);
-        return new Request(method, target, all, body);
+        Map<String, String> merged = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        merged.putAll(defaults);
+        merged.putAll(headers);
+        return new Request(method, target, merged, body);
     }
 
     boolean isRead() {
@@ -42,7 +42,7 @@ public record Request(String method, String target, Map<String, String> headers,
     }
 
     /** Whether sending it again does no harm. */
-    boolean isRepeatable() {
+    boolean isIdempotent() {
         return isRead()
                 || (method.equals("PATCH")
                         && target.matches("/v1/(kv|strong)/.*")

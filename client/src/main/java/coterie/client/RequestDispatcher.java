@@ -43,19 +43,19 @@ final class RequestDispatcher {
     }
 
     /** How long a node that did not respond is skipped. */
-    private static final Duration SKIPPED = Duration.ofSeconds(5);
+    private static final Duration FAILED_NODE_SKIP_DURATION = Duration.ofSeconds(5);
 
     /** Half of the time for which the cluster remembers a request's id. */
-    private static final Duration LONGEST_RETRY = Duration.ofMinutes(5);
+    private static final Duration MAX_RETRY_WINDOW = Duration.ofMinutes(5);
 
     /** A request fails rather than wait longer for a {@code Retry-After}. */
-    private static final Duration LONGEST_RETRY_AFTER = Duration.ofMinutes(1);
+    private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
 
     /** A long body gets a millisecond more for so many bytes. */
-    private static final int BYTES_PER_MILLI = 64;
+    private static final int MIN_UPLOAD_BYTES_PER_MILLI = 64;
 
     /** For so long after a response, a node is not probed again. */
-    private static final Duration TRUSTED = Duration.ofSeconds(1);
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Request PROBE = Request.of("GET", "/health/live");
@@ -65,7 +65,7 @@ final class RequestDispatcher {
         private final String url;
         private final AtomicInteger inFlight = new AtomicInteger();
         private volatile long skippedUntilNanos = System.nanoTime();
-        private volatile long trustedUntilNanos = System.nanoTime();
+        private volatile long nextProbeNanos = System.nanoTime();
 
         Node(String url) {
             this.url = url.replaceFirst("/$", "");
@@ -74,16 +74,17 @@ final class RequestDispatcher {
 
     private final List<Node> nodes;
     private final Transport transport;
-    private final int attempts;
-    private final boolean probes;
-    private final AtomicInteger turn = new AtomicInteger();
+    private final int maxAttempts;
+    private final boolean probesBeforeWrites;
+    private final AtomicInteger roundRobinIndex = new AtomicInteger();
 
-    RequestDispatcher(List<String> urls, Transport transport, int attempts, boolean probes) {
+    RequestDispatcher(
+            List<String> urls, Transport transport, int maxAttempts, boolean probesBeforeWrites) {
         checkUrls(urls);
         this.nodes = urls.stream().map(Node::new).toList();
         this.transport = transport;
-        this.probes = probes;
-        this.attempts = attempts;
+        this.probesBeforeWrites = probesBeforeWrites;
+        this.maxAttempts = maxAttempts;
     }
 
     static void checkUrls(List<String> urls) {
@@ -94,14 +95,17 @@ final class RequestDispatcher {
         }
     }
 
-    RequestDispatcher at(String... addresses) {
+    RequestDispatcher withAddresses(String... addresses) {
         String scheme = nodes.get(0).url.replaceFirst("://.*", "://");
         return new RequestDispatcher(
-                Stream.of(addresses).map(scheme::concat).toList(), transport, attempts, probes);
+                Stream.of(addresses).map(scheme::concat).toList(),
+                transport,
+                maxAttempts,
+                probesBeforeWrites);
     }
 
     int attempts() {
-        return attempts;
+        return maxAttempts;
     }
 
     void close() {
@@ -117,7 +121,7 @@ final class RequestDispatcher {
         return call.result;
     }
 
-    private static HttpRequest.Builder message(Request request) {
+    private static HttpRequest.Builder toHttpRequest(Request request) {
         byte[] body = request.body();
         HttpRequest.Builder builder =
                 HttpRequest.newBuilder(URI.create("http://node" + request.target()));
@@ -133,7 +137,7 @@ final class RequestDispatcher {
         return builder;
     }
 
-    private static boolean isFuture(long nanos) {
+    private static boolean isInFuture(long nanos) {
         return nanos - System.nanoTime() > 0;
     }
 
@@ -141,26 +145,26 @@ final class RequestDispatcher {
     private final class Call {
 
         private final Request request;
-        private final HttpRequest.Builder message;
+        private final HttpRequest.Builder httpRequest;
         private final Duration timeout;
         private final Set<Mode> modes;
         private final boolean isRead;
         private final CompletableFuture<Response> result = new CompletableFuture<>();
         private final CompletableFuture<Void> abort = new CompletableFuture<>();
-        private final long lastRetryNanos = System.nanoTime() + LONGEST_RETRY.toNanos();
+        private final long retryDeadlineNanos = System.nanoTime() + MAX_RETRY_WINDOW.toNanos();
         private final Map<String, String> failures = new LinkedHashMap<>();
         private final Map<Node, Long> retryAfterNanos = new HashMap<>();
-        private int next = turn.getAndIncrement();
-        private int made;
-        private boolean isInDoubt;
+        private int nextNodeIndex = roundRobinIndex.getAndIncrement();
+        private int attemptsMade;
+        private boolean mayHaveApplied;
 
         Call(Request request, Duration timeout, Set<Mode> modes) {
             this.request = request;
-            this.message = message(request);
+            this.httpRequest = toHttpRequest(request);
             this.timeout = timeout;
             this.modes = modes;
             this.isRead = request.isRead() || modes.contains(Mode.READ_ONLY);
-            this.isInDoubt = modes.contains(Mode.SENT_BEFORE);
+            this.mayHaveApplied = modes.contains(Mode.SENT_BEFORE);
             // A write runs to its end, because aborting it would only leave its outcome unknown.
             if (isRead || modes.contains(Mode.UNQUEUED)) {
                 var unused = result.whenComplete((response, failure) -> abort.complete(null));
@@ -174,13 +178,13 @@ final class RequestDispatcher {
                 fail(
                         transport.isClosed()
                                 ? new CoterieException(
-                                        0, "closed", "the client is closed", isInDoubt, e)
+                                        0, "closed", "the client is closed", mayHaveApplied, e)
                                 : new CoterieException(
                                         0,
                                         "overloaded",
                                         Transport.MAX_QUEUED
                                                 + " requests already wait for a connection",
-                                        isInDoubt,
+                                        mayHaveApplied,
                                         e));
             }
         }
@@ -193,7 +197,7 @@ final class RequestDispatcher {
             long waitNanos =
                     retryAfterNanos.getOrDefault(node, System.nanoTime()) - System.nanoTime();
             if (waitNanos > 0) {
-                next--;
+                nextNodeIndex--;
                 retryIn(Duration.ofNanos(waitNanos).plusMillis(1));
                 return;
             }
@@ -209,78 +213,82 @@ final class RequestDispatcher {
 
         /** A frozen node must not occupy more than its share of the connections. */
         private Node nextNode() {
-            int share = (transport.maxConnections() + nodes.size() - 1) / nodes.size();
-            for (int passed = 0; true; passed++) {
-                Node node = nodes.get(Math.floorMod(next++, nodes.size()));
-                boolean hasRoom = passed >= nodes.size() || node.inFlight.get() < share;
-                if ((hasRoom && !isFuture(node.skippedUntilNanos)) || passed == 2 * nodes.size()) {
+            int connectionsPerNode = (transport.maxConnections() + nodes.size() - 1) / nodes.size();
+            for (int skipped = 0; true; skipped++) {
+                Node node = nodes.get(Math.floorMod(nextNodeIndex++, nodes.size()));
+                boolean hasCapacity =
+                        skipped >= nodes.size() || node.inFlight.get() < connectionsPerNode;
+                if ((hasCapacity && !isInFuture(node.skippedUntilNanos))
+                        || skipped == 2 * nodes.size()) {
                     return node;
                 }
             }
         }
 
         private void sendTo(Node node) {
-            made++;
+            attemptsMade++;
             boolean isProbing = needsProbe(node);
             try {
                 if (isProbing) {
-                    Duration limit = timeout.compareTo(PROBE_TIMEOUT) < 0 ? timeout : PROBE_TIMEOUT;
-                    exchange(node, message(PROBE), PROBE.target(), limit, false);
+                    Duration attemptTimeout =
+                            timeout.compareTo(PROBE_TIMEOUT) < 0 ? timeout : PROBE_TIMEOUT;
+                    exchange(node, toHttpRequest(PROBE), PROBE.target(), attemptTimeout, false);
                     isProbing = false;
                 }
-                Duration limit = timeout.plusMillis(request.body().length / BYTES_PER_MILLI);
-                responded(
+                Duration attemptTimeout =
+                        timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI);
+                onResponse(
                         node,
                         exchange(
                                 node,
-                                message,
+                                httpRequest,
                                 request.target(),
-                                limit,
+                                attemptTimeout,
                                 modes.contains(Mode.STREAMED)));
             } catch (IOException | TimeoutException e) {
                 if (!abort.isDone()) {
-                    failed(node, e, isProbing);
+                    onFailure(node, e, isProbing);
                 }
             }
         }
 
         /** A write that a frozen node has received cannot be sent to the next node. */
         private boolean needsProbe(Node node) {
-            return probes
-                    && made < Math.min(attempts, nodes.size())
-                    && !isRepeatable()
-                    && !isFuture(node.trustedUntilNanos);
+            return probesBeforeWrites
+                    && attemptsMade < Math.min(maxAttempts, nodes.size())
+                    && !isIdempotent()
+                    && !isInFuture(node.nextProbeNanos);
         }
 
-        private boolean isRepeatable() {
-            return isRead || request.isRepeatable();
+        private boolean isIdempotent() {
+            return isRead || request.isIdempotent();
         }
 
         private HttpResponse<InputStream> exchange(
                 Node node,
                 HttpRequest.Builder builder,
                 String target,
-                Duration limit,
+                Duration attemptTimeout,
                 boolean isStreamed)
                 throws IOException, TimeoutException {
             HttpResponse<InputStream> response =
                     transport.exchange(
                             builder.uri(HttpClients.uri(node.url, target)).build(),
-                            limit,
+                            attemptTimeout,
                             isStreamed,
                             abort);
-            node.trustedUntilNanos = System.nanoTime() + TRUSTED.toNanos();
+            node.nextProbeNanos = System.nanoTime() + PROBE_INTERVAL.toNanos();
             return response;
         }
 
-        private void responded(Node node, HttpResponse<InputStream> received) {
-            Response response = new Response(received, timeout, isRead, isInDoubt);
+        private void onResponse(Node node, HttpResponse<InputStream> httpResponse) {
+            Response response = new Response(httpResponse, timeout, isRead, mayHaveApplied);
             Duration wait = retryAfter(response.header("Retry-After"));
             if (CoterieException.isTransient(response.status())
-                    && mayRetry(response.problem())
-                    && wait.compareTo(LONGEST_RETRY_AFTER) <= 0) {
+                    && recordFailureAndCheckRetry(response.problem())
+                    && wait.compareTo(MAX_RETRY_AFTER) <= 0) {
                 // It concerns this node, so another one may be tried sooner.
-                Duration pause = RetryPauses.afterFailure(made);
+                Duration pause = RetryPauses.afterFailure(attemptsMade);
                 if (!wait.isZero()) {
                     retryAfterNanos.put(node, System.nanoTime() + wait.plus(pause).toNanos());
                 }
@@ -300,7 +308,7 @@ final class RequestDispatcher {
                     : Duration.ZERO;
         }
 
-        private void failed(Node node, Exception cause, boolean wasProbe) {
+        private void onFailure(Node node, Exception cause, boolean wasProbe) {
             boolean wasNotSent =
                     wasProbe
                             || cause instanceof ConnectException
@@ -308,27 +316,29 @@ final class RequestDispatcher {
                             || cause instanceof UnknownHostException
                             || (cause instanceof SSLHandshakeException
                                     && FailureText.causedBy(cause, CertificateException.class));
-            node.skippedUntilNanos = System.nanoTime() + SKIPPED.toNanos();
+            node.skippedUntilNanos = System.nanoTime() + FAILED_NODE_SKIP_DURATION.toNanos();
             failures.put(node.url, node.url + ": " + FailureText.of(node.url, cause));
-            CoterieException silence =
+            CoterieException unreachable =
                     CoterieException.unreachable(
                             String.join("; ", failures.values()),
                             cause,
-                            isInDoubt || !(wasNotSent || isRead));
-            if (mayRetry(silence)) {
-                retryIn(RetryPauses.afterFailure(made));
+                            mayHaveApplied || !(wasNotSent || isRead));
+            if (recordFailureAndCheckRetry(unreachable)) {
+                retryIn(RetryPauses.afterFailure(attemptsMade));
             } else {
-                fail(silence);
+                fail(unreachable);
             }
         }
 
-        private boolean mayRetry(CoterieException failure) {
-            isInDoubt = failure.mayHaveApplied();
-            return made < attempts && (!isInDoubt || isRepeatable()) && isFuture(lastRetryNanos);
+        private boolean recordFailureAndCheckRetry(CoterieException failure) {
+            mayHaveApplied = failure.mayHaveApplied();
+            return attemptsMade < maxAttempts
+                    && (!mayHaveApplied || isIdempotent())
+                    && isInFuture(retryDeadlineNanos);
         }
 
         private void retryIn(Duration pause) {
-            var unused = Threads.after(pause, this::enqueue);
+            var unused = Threads.schedule(pause, this::enqueue);
         }
 
         /** Wrapped, so that every stage of the future sees the same kind of failure. */

@@ -18,35 +18,36 @@ import org.jspecify.annotations.Nullable;
 /** A node's HTTP response. Not thread-safe. */
 public final class Response {
 
-    private final HttpResponse<InputStream> answer;
+    private final HttpResponse<InputStream> httpResponse;
     private final Duration timeout;
-    private final boolean isToRead;
-    private final boolean followsDoubt;
+    private final boolean isRead;
+    private final boolean earlierAttemptMayHaveApplied;
     private byte @Nullable [] body;
     private volatile boolean hasStalled;
 
     /**
-     * @param followsDoubt whether an earlier sending of the request may have taken effect
+     * @param earlierAttemptMayHaveApplied whether an earlier sending of the request may have taken
+     *     effect
      */
     Response(
-            HttpResponse<InputStream> answer,
+            HttpResponse<InputStream> httpResponse,
             Duration timeout,
-            boolean isToRead,
-            boolean followsDoubt) {
-        this.answer = answer;
+            boolean isRead,
+            boolean earlierAttemptMayHaveApplied) {
+        this.httpResponse = httpResponse;
         this.timeout = timeout;
-        this.isToRead = isToRead;
-        this.followsDoubt = followsDoubt;
+        this.isRead = isRead;
+        this.earlierAttemptMayHaveApplied = earlierAttemptMayHaveApplied;
     }
 
     /** The HTTP status. */
     public int status() {
-        return answer.statusCode();
+        return httpResponse.statusCode();
     }
 
     /** The first value of a header, or null. */
     public @Nullable String header(String name) {
-        return answer.headers().firstValue(name).orElse(null);
+        return httpResponse.headers().firstValue(name).orElse(null);
     }
 
     /** The whole body. For a response of {@link Coterie#open}, this blocks until it has arrived. */
@@ -54,26 +55,27 @@ public final class Response {
         if (body != null) {
             return body;
         }
-        boolean hasBody = !answer.request().method().equals("HEAD");
-        long length = hasBody ? answer.headers().firstValueAsLong("Content-Length").orElse(-1) : 0;
+        boolean hasBody = !httpResponse.request().method().equals("HEAD");
+        long length =
+                hasBody ? httpResponse.headers().firstValueAsLong("Content-Length").orElse(-1) : 0;
         try (DataInputStream in = new DataInputStream(stream())) {
-            byte[] all = length < 0 ? in.readAllBytes() : new byte[Math.toIntExact(length)];
+            byte[] bytes = length < 0 ? in.readAllBytes() : new byte[Math.toIntExact(length)];
             if (length >= 0) {
-                in.readFully(all);
+                in.readFully(bytes);
             }
             // A stream that is closed before its end takes the connection with it.
             in.transferTo(OutputStream.nullOutputStream());
-            body = all;
-            return all;
+            body = bytes;
+            return bytes;
         } catch (IOException e) {
-            throw CoterieException.unreachable(truncated(), e, !isToRead);
+            throw CoterieException.unreachable(truncationMessage(), e, !isRead);
         }
     }
 
-    private String truncated() {
-        return answer.uri().getScheme()
+    private String truncationMessage() {
+        return httpResponse.uri().getScheme()
                 + "://"
-                + answer.uri().getRawAuthority()
+                + httpResponse.uri().getRawAuthority()
                 + (hasStalled
                         ? ": the rest of the response did not arrive in time"
                         : ": the response is truncated");
@@ -83,7 +85,7 @@ public final class Response {
      * The body as it arrives, instead of {@link #body}. A read fails after the client's timeout.
      */
     public InputStream stream() {
-        InputStream raw = answer.body();
+        InputStream raw = httpResponse.body();
         return raw instanceof ByteArrayInputStream
                 ? raw
                 : new FilterInputStream(raw) {
@@ -96,13 +98,13 @@ public final class Response {
                                         .thenAccept(isInTime -> {
                                             if (!isInTime) {
                                                 hasStalled = true;
-                                                giveUp(raw);
+                                                closeUnchecked(raw);
                                             }
                                         });
                         try {
                             return raw.read(bytes, from, length);
                         } catch (IOException e) {
-                            throw new IOException(truncated(), e);
+                            throw new IOException(truncationMessage(), e);
                         } finally {
                             read.complete(true);
                         }
@@ -112,10 +114,10 @@ public final class Response {
 
     /** Frees the connection of a response that nobody will read. */
     void discard() {
-        giveUp(answer.body());
+        closeUnchecked(httpResponse.body());
     }
 
-    private static void giveUp(InputStream in) {
+    private static void closeUnchecked(InputStream in) {
         try {
             in.close();
         } catch (IOException e) {
@@ -151,6 +153,6 @@ public final class Response {
     }
 
     CoterieException problem() {
-        return CoterieException.of(status(), json(), isToRead, followsDoubt);
+        return CoterieException.of(status(), json(), isRead, earlierAttemptMayHaveApplied);
     }
 }

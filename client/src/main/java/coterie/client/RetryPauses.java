@@ -15,8 +15,8 @@ final class RetryPauses {
 
     /** The pause after a failed attempt, counted from 1. */
     static Duration afterFailure(int attempt) {
-        long most = 25L << Math.min(attempt, 6);
-        return Duration.ofMillis(ThreadLocalRandom.current().nextLong(most / 2, most));
+        long maxMillis = 25L << Math.min(attempt, 6);
+        return Duration.ofMillis(ThreadLocalRandom.current().nextLong(maxMillis / 2, maxMillis));
     }
 
     /** Repeats a read-modify-write while other writers change its keys first. */
@@ -35,7 +35,7 @@ final class RetryPauses {
                     long millis =
                             ThreadLocalRandom.current().nextLong(8L << Math.min(conflicts, 7));
                     return Threads.pause(Duration.ofMillis(millis))
-                            .thenCompose(paused -> retryConflicts(attempt, conflicts + 1));
+                            .thenCompose(ignored -> retryConflicts(attempt, conflicts + 1));
                 });
     }
 }

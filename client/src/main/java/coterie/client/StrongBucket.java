@@ -41,21 +41,21 @@ public final class StrongBucket<T> {
      * write never inherits the expiry of the value that it replaces.
      */
     public StrongBucket<T> expiring(Duration ttl) {
-        return with(WriteExpiry.after(ttl));
+        return withExpiry(WriteExpiry.after(ttl));
     }
 
     /** Returns a view of this bucket whose writes expire at this time. */
     public StrongBucket<T> expiringAt(Instant time) {
-        return with(new WriteExpiry(null, time));
+        return withExpiry(new WriteExpiry(null, time));
     }
 
     /** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
     public StrongBucket<T> neverExpiring() {
-        return with(WriteExpiry.NONE);
+        return withExpiry(WriteExpiry.NONE);
     }
 
-    private StrongBucket<T> with(WriteExpiry other) {
-        return new StrongBucket<>(client, name, codec, other);
+    private StrongBucket<T> withExpiry(WriteExpiry newExpiry) {
+        return new StrongBucket<>(client, name, codec, newExpiry);
     }
 
     WriteExpiry expiry() {
@@ -69,14 +69,14 @@ public final class StrongBucket<T> {
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
         return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
-                .thenApply(WriteExpiry::reported);
+                .thenApply(WriteExpiry::reportedExpiry);
     }
 
     /**
      * Reads when a key's value expires. The result is empty if it does not, or there is no value.
      */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
-        return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reported);
+        return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reportedExpiry);
     }
 
     /** Reads a key. */
@@ -95,34 +95,36 @@ public final class StrongBucket<T> {
     /** Reads the keys at one moment; the list is in their order. */
     public CompletableFuture<List<Versioned<T>>> snapshot(String... keys) {
         return snapshot(client, Stream.of(keys).map(this::key).toList())
-                .thenApply(all ->
-                        all.stream()
-                                .map(one ->
+                .thenApply(entries ->
+                        entries.stream()
+                                .map(entry ->
                                         new Versioned<>(
-                                                one.key(),
-                                                one.value()
+                                                entry.key(),
+                                                entry.value()
                                                         .map(bytes ->
-                                                                codec.decode(one.key(), bytes)),
-                                                one.version()))
+                                                                codec.decode(entry.key(), bytes)),
+                                                entry.version()))
                                 .collect(Collectors.toCollection(ArrayList::new)));
     }
 
     static CompletableFuture<List<Versioned<byte[]>>> snapshot(
             Coterie client, List<? extends StrongKey<?>> keys) {
         ObjectNode document = DocumentCodec.JSON.createObjectNode();
-        keys.forEach(key -> document.withArray("keys").add(key.entry()));
+        keys.forEach(key -> document.withArray("keys").add(key.newJsonEntry()));
         return client.send(
                         Request.of("POST", "/v1/snapshot")
                                 .withBody("application/json", document.toString().getBytes(UTF_8)))
                 .thenApply(response -> {
-                    List<Versioned<byte[]>> all = new ArrayList<>();
-                    for (Versioned<byte[]> one :
-                            DocumentCodec.entries(response.successful().body())) {
-                        all.add(
+                    List<Versioned<byte[]>> entries = new ArrayList<>();
+                    for (Versioned<byte[]> entry :
+                            DocumentCodec.readEntries(response.successful().body())) {
+                        entries.add(
                                 new Versioned<>(
-                                        keys.get(all.size()).key(), one.value(), one.version()));
+                                        keys.get(entries.size()).key(),
+                                        entry.value(),
+                                        entry.version()));
                     }
-                    return all;
+                    return entries;
                 });
     }
 
@@ -139,8 +141,8 @@ public final class StrongBucket<T> {
     /**
      * Writes if the key is as it was seen; else it fails with the code {@code precondition-failed}.
      */
-    public CompletableFuture<Versioned<T>> put(Versioned<T> seen, T value) {
-        return write(ifUnchanged("PUT", seen), seen.key(), value);
+    public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
+        return write(conditionalRequest("PUT", previous), previous.key(), value);
     }
 
     /** Deletes a key unconditionally. */
@@ -149,8 +151,8 @@ public final class StrongBucket<T> {
     }
 
     /** Deletes if the key is as it was seen. */
-    public CompletableFuture<Versioned<T>> delete(Versioned<T> seen) {
-        return write(ifUnchanged("DELETE", seen), seen.key(), null);
+    public CompletableFuture<Versioned<T>> delete(Versioned<T> previous) {
+        return write(conditionalRequest("DELETE", previous), previous.key(), null);
     }
 
     /**
@@ -159,7 +161,7 @@ public final class StrongBucket<T> {
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return RetryPauses.retryConflicts(
-                () -> get(key).thenCompose(read -> put(read, change.apply(read.value()))));
+                () -> get(key).thenCompose(current -> put(current, change.apply(current.value()))));
     }
 
     /**
@@ -174,10 +176,10 @@ public final class StrongBucket<T> {
     public CompletableFuture<RangePage<T>> range(Range range) {
         return Cancellation.map(
                 client.send(range.request(path)),
-                response -> RangePage.parse(range, response, this::decoded));
+                response -> RangePage.parse(range, response, this::decodeEntry));
     }
 
-    private Versioned<T> decoded(DocumentCodec.Entry entry) {
+    private Versioned<T> decodeEntry(DocumentCodec.Entry entry) {
         return new Versioned<>(
                 entry.key(),
                 entry.values().stream().findFirst().map(bytes -> codec.decode(entry.key(), bytes)),
@@ -211,24 +213,26 @@ public final class StrongBucket<T> {
 
     /** Like {@link #changes(String)}, with a filter, a limit or a wait. */
     public CompletableFuture<ChangePage<T>> changes(String cursor, ChangeOptions options) {
-        return ChangeRequests.page(client::sendWaiting, name, true, cursor, options, this::decoded);
+        return ChangeRequests.readPage(
+                client::sendLongPoll, name, true, cursor, options, this::decodeEntry);
     }
 
     /**
      * Waits until a key differs from what was seen, and reads it. The bucket needs no feed. Cancel
      * the result to stop waiting.
      */
-    public CompletableFuture<Versioned<T>> watch(Versioned<T> seen) {
+    public CompletableFuture<Versioned<T>> watch(Versioned<T> previous) {
         return ChangeRequests.watch(
-                client::sendWaiting,
-                request("GET", seen.key()),
-                seen,
+                client::sendLongPoll,
+                request("GET", previous.key()),
+                previous,
                 response ->
                         versioned(
-                                seen.key(),
+                                previous.key(),
                                 response.isAbsent()
                                         ? null
-                                        : codec.decode(seen.key(), response.successful().body()),
+                                        : codec.decode(
+                                                previous.key(), response.successful().body()),
                                 response));
     }
 
@@ -241,29 +245,29 @@ public final class StrongBucket<T> {
         return name;
     }
 
-    private Request ifUnchanged(String method, Versioned<T> seen) {
-        Request request = request(method, seen.key());
-        return seen.version() == null
+    private Request conditionalRequest(String method, Versioned<T> previous) {
+        Request request = request(method, previous.key());
+        return previous.version() == null
                 ? request.with("If-None-Match", "*")
-                : request.with("If-Match", '"' + seen.version() + '"');
+                : request.with("If-Match", '"' + previous.version() + '"');
     }
 
     private CompletableFuture<Versioned<T>> write(Request request, String key, @Nullable T value) {
-        Request whole =
+        Request completeRequest =
                 request.method().equals("DELETE")
                         ? request
                         : expiry.addTo(request)
                                 .withBody(
                                         codec.contentType(),
                                         codec.encode(Objects.requireNonNull(value)));
-        return client.send(whole.with("Coterie-Request-Id", UUID.randomUUID().toString()))
+        return client.send(completeRequest.with("Coterie-Request-Id", UUID.randomUUID().toString()))
                 .thenApply(response ->
                         versioned(
                                 key,
                                 value,
                                 value == null
                                         ? response.successful()
-                                        : expiry.confirmed(response)));
+                                        : expiry.requireExpiryApplied(response)));
     }
 
     private Versioned<T> versioned(String key, @Nullable T value, Response response) {
@@ -277,11 +281,11 @@ public final class StrongBucket<T> {
         return Request.of(method, path + "/" + Request.escape(key));
     }
 
-    ObjectNode entry(String key) {
+    ObjectNode newJsonEntry(String key) {
         return DocumentCodec.JSON
                 .createObjectNode()
                 .put("bucket", name)
-                .put("key", DocumentCodec.key(key));
+                .put("key", DocumentCodec.escapeKey(key));
     }
 
     Codec<T> codec() {

@@ -27,8 +27,8 @@ public final class StrongKey<T> {
         return key;
     }
 
-    ObjectNode entry() {
-        return bucket.entry(key);
+    ObjectNode newJsonEntry() {
+        return bucket.newJsonEntry(key);
     }
 
     @Override

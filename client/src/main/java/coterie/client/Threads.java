@@ -33,7 +33,7 @@ final class Threads {
 
     private Threads() {}
 
-    static ThreadFactory named(String name) {
+    static ThreadFactory daemonFactory(String name) {
         return task -> {
             Thread thread = new Thread(task, name);
             thread.setDaemon(true);
@@ -49,14 +49,14 @@ final class Threads {
                         IDLE_SECONDS,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(),
-                        named("coterie-http"));
+                        daemonFactory("coterie-http"));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }
 
     private static ScheduledThreadPoolExecutor timer() {
         ScheduledThreadPoolExecutor timer =
-                new ScheduledThreadPoolExecutor(1, named("coterie-timer"));
+                new ScheduledThreadPoolExecutor(1, daemonFactory("coterie-timer"));
         timer.setRemoveOnCancelPolicy(true);
         timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
@@ -64,14 +64,14 @@ final class Threads {
     }
 
     /** Runs a task after a delay. The task must not block. */
-    static Future<?> after(Duration delay, Runnable task) {
+    static Future<?> schedule(Duration delay, Runnable task) {
         return TIMER.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Completes after a delay, on a callback thread. */
     static CompletableFuture<Void> pause(Duration delay) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        var unused = after(delay, () -> CALLBACKS.execute(() -> done.complete(null)));
+        var unused = schedule(delay, () -> CALLBACKS.execute(() -> done.complete(null)));
         return done;
     }
 }

@@ -16,27 +16,27 @@ public final class Transaction {
     private final Coterie client;
     private final String id = UUID.randomUUID().toString();
     private final ObjectNode document = DocumentCodec.JSON.createObjectNode();
-    private int commits;
+    private int commitAttempts;
 
     Transaction(Coterie client) {
         this.client = client;
     }
 
     /** Adds a write of a key that must still be as it was seen. */
-    public <T> Transaction put(StrongBucket<T> bucket, Versioned<T> seen, T value) {
-        return write(bucket, seen, bucket.codec().encode(value));
+    public <T> Transaction put(StrongBucket<T> bucket, Versioned<T> previous, T value) {
+        return write(bucket, previous, bucket.codec().encode(value));
     }
 
     /** Adds a delete of a key that must still be as it was seen. */
-    public <T> Transaction delete(StrongBucket<T> bucket, Versioned<T> seen) {
-        return write(bucket, seen, null);
+    public <T> Transaction delete(StrongBucket<T> bucket, Versioned<T> previous) {
+        return write(bucket, previous, null);
     }
 
     /**
      * @param value null to delete the key
      */
-    Transaction write(StrongBucket<?> bucket, Versioned<?> seen, byte @Nullable [] value) {
-        ObjectNode entry = entry(bucket, seen);
+    Transaction write(StrongBucket<?> bucket, Versioned<?> previous, byte @Nullable [] value) {
+        ObjectNode entry = addEntry(bucket, previous);
         if (value == null) {
             entry.put("delete", true);
         } else {
@@ -47,17 +47,17 @@ public final class Transaction {
     }
 
     /** Adds a key that is not written, but must still be as it was seen. */
-    public <T> Transaction check(StrongBucket<T> bucket, Versioned<T> seen) {
-        entry(bucket, seen);
+    public <T> Transaction check(StrongBucket<T> bucket, Versioned<T> previous) {
+        addEntry(bucket, previous);
         return this;
     }
 
-    ObjectNode entry(StrongBucket<?> bucket, Versioned<?> seen) {
-        ObjectNode entry = bucket.entry(seen.key());
+    ObjectNode addEntry(StrongBucket<?> bucket, Versioned<?> previous) {
+        ObjectNode entry = bucket.newJsonEntry(previous.key());
         document.withArray("keys").add(entry);
-        return seen.version() == null
+        return previous.version() == null
                 ? entry.put("ifAbsent", true)
-                : entry.put("ifVersion", seen.version());
+                : entry.put("ifVersion", previous.version());
     }
 
     /**
@@ -68,7 +68,7 @@ public final class Transaction {
         Request request =
                 Request.of("PUT", "/v1/transactions/" + id)
                         .withBody("application/json", document.toString().getBytes(UTF_8));
-        return (commits++ > 0
+        return (commitAttempts++ > 0
                         ? client.send(request, RequestDispatcher.Mode.SENT_BEFORE)
                         : client.send(request))
                 .thenApply(response -> response.successful().json().path("version").asText());

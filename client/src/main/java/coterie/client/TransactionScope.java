@@ -14,24 +14,25 @@ import java.util.function.Consumer;
  */
 public final class TransactionScope {
 
-    private final Map<StrongKey<?>, Versioned<byte[]>> read = new LinkedHashMap<>();
-    private final Map<StrongKey<?>, Optional<byte[]>> written = new HashMap<>();
+    private final Map<StrongKey<?>, Versioned<byte[]>> readSet = new LinkedHashMap<>();
+    private final Map<StrongKey<?>, Optional<byte[]>> writeSet = new HashMap<>();
 
     /** The view through which each key was written. Equal keys may differ in their expiry. */
-    private final Map<StrongKey<?>, StrongBucket<?>> views = new HashMap<>();
+    private final Map<StrongKey<?>, StrongBucket<?>> bucketsByKey = new HashMap<>();
 
     private boolean isOpen = true;
 
     private TransactionScope(List<? extends StrongKey<?>> keys, List<Versioned<byte[]>> snapshot) {
         for (int i = 0; i < keys.size(); i++) {
-            read.put(keys.get(i), snapshot.get(i));
+            readSet.put(keys.get(i), snapshot.get(i));
         }
     }
 
     static CompletableFuture<Void> attempt(
             Coterie client, List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
         // A snapshot takes no fencing token. The commit has it, and fails if a key has changed.
-        return StrongBucket.snapshot(client.without(List.of(Lock.FENCE_HEADER)), keys)
+        return StrongBucket.snapshot(
+                        client.withoutHeaders(List.of(Lock.FENCING_TOKEN_HEADER)), keys)
                 .thenCompose(snapshot -> {
                     TransactionScope scope = new TransactionScope(keys, snapshot);
                     body.accept(scope);
@@ -41,47 +42,49 @@ public final class TransactionScope {
 
     /** Returns the key's value, or empty if it has none. */
     public <T> Optional<T> get(StrongKey<T> key) {
-        return written.getOrDefault(key, seen(key).value())
+        return writeSet.getOrDefault(key, requireSnapshotEntry(key).value())
                 .map(bytes -> key.bucket().codec().decode(key.key(), bytes));
     }
 
     /** Sets the key's value. */
     public <T> void put(StrongKey<T> key, T value) {
-        var unused = seen(key);
-        written.put(key, Optional.of(key.bucket().codec().encode(value)));
-        views.put(key, key.bucket());
+        var unused = requireSnapshotEntry(key);
+        writeSet.put(key, Optional.of(key.bucket().codec().encode(value)));
+        bucketsByKey.put(key, key.bucket());
     }
 
     /** Deletes the key. */
     public void delete(StrongKey<?> key) {
-        var unused = seen(key);
-        written.put(key, Optional.empty());
+        var unused = requireSnapshotEntry(key);
+        writeSet.put(key, Optional.empty());
     }
 
-    private Versioned<byte[]> seen(StrongKey<?> key) {
+    private Versioned<byte[]> requireSnapshotEntry(StrongKey<?> key) {
         if (!isOpen) {
             throw new IllegalStateException("the transaction's function has already returned");
         }
-        Versioned<byte[]> seen = read.get(key);
-        if (seen == null) {
+        Versioned<byte[]> snapshotEntry = readSet.get(key);
+        if (snapshotEntry == null) {
             throw new IllegalArgumentException(
-                    key + " is not among the transaction's keys " + read.keySet());
+                    key + " is not among the transaction's keys " + readSet.keySet());
         }
-        return seen;
+        return snapshotEntry;
     }
 
     private CompletableFuture<Void> commit(Coterie client) {
         isOpen = false;
-        if (written.isEmpty()) {
+        if (writeSet.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         Transaction transaction = client.transaction();
-        read.forEach((key, seen) -> {
-            if (written.containsKey(key)) {
+        readSet.forEach((key, snapshotEntry) -> {
+            if (writeSet.containsKey(key)) {
                 transaction.write(
-                        views.getOrDefault(key, key.bucket()), seen, written.get(key).orElse(null));
+                        bucketsByKey.getOrDefault(key, key.bucket()),
+                        snapshotEntry,
+                        writeSet.get(key).orElse(null));
             } else {
-                transaction.entry(key.bucket(), seen);
+                transaction.addEntry(key.bucket(), snapshotEntry);
             }
         });
         return transaction.commit().thenAccept(version -> {});

@@ -28,8 +28,8 @@ final class Transport {
 
     private final HttpClient http;
     private final ThreadPoolExecutor workers;
-    private final ExecutorService unqueued =
-            Executors.newCachedThreadPool(Threads.named("coterie-request"));
+    private final ExecutorService unqueuedWorkers =
+            Executors.newCachedThreadPool(Threads.daemonFactory("coterie-request"));
 
     Transport(HttpClient http, int maxConnections) {
         this.http = http;
@@ -40,7 +40,7 @@ final class Transport {
                         Threads.IDLE_SECONDS,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(MAX_QUEUED),
-                        Threads.named("coterie-request")) {
+                        Threads.daemonFactory("coterie-request")) {
                     @Override
                     protected void terminated() {
                         HttpClients.release(http);
@@ -60,7 +60,7 @@ final class Transport {
      * @throws RejectedExecutionException if the queue is full or the transport is closed
      */
     void execute(Runnable task, boolean isQueued) {
-        (isQueued ? workers : unqueued).execute(task);
+        (isQueued ? workers : unqueuedWorkers).execute(task);
     }
 
     /**
@@ -75,35 +75,35 @@ final class Transport {
             boolean isStreamed,
             CompletableFuture<Void> abort)
             throws IOException, TimeoutException {
-        Alarm alarm = new Alarm();
-        Future<?> timer = Threads.after(timeout, alarm::ring);
-        var unused = abort.thenRun(alarm::ring);
+        Interrupter interrupter = new Interrupter();
+        Future<?> timer = Threads.schedule(timeout, interrupter::interrupt);
+        var unused = abort.thenRun(interrupter::interrupt);
         try {
             return http.send(
                     request,
-                    head ->
-                            isStreamed && head.statusCode() < 400
+                    responseInfo ->
+                            isStreamed && responseInfo.statusCode() < 400
                                     ? BodySubscribers.ofInputStream()
                                     : BodySubscribers.mapping(
                                             BodySubscribers.ofByteArray(),
                                             ByteArrayInputStream::new));
         } catch (InterruptedException e) {
-            TimeoutException late = new TimeoutException();
-            late.initCause(e);
-            throw late;
+            TimeoutException timeoutFailure = new TimeoutException();
+            timeoutFailure.initCause(e);
+            throw timeoutFailure;
         } finally {
             timer.cancel(false);
-            alarm.disarm();
+            interrupter.disarm();
         }
     }
 
     /** Interrupts the thread that created it, which aborts that thread's exchange. */
-    private static final class Alarm {
+    private static final class Interrupter {
         private final Thread thread = Thread.currentThread();
         private boolean isArmed = true;
 
         @SuppressWarnings("Interruption") // the thread is the transport's own
-        synchronized void ring() {
+        synchronized void interrupt() {
             if (isArmed) {
                 thread.interrupt();
             }
@@ -121,7 +121,7 @@ final class Transport {
 
     /** Accepts no more tasks. Those that were accepted still run. */
     void close() {
-        unqueued.shutdown();
+        unqueuedWorkers.shutdown();
         workers.shutdown();
     }
 }

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * The expiry that a bucket's view gives to the values that it writes.
  *
  * @param ttl the time to live as the API takes it, or null
- * @param at the expiry time, or null
+ * @param expiresAt the expiry time, or null
  */
-record WriteExpiry(@Nullable String ttl, @Nullable Instant at) {
-    static final WriteExpiry OF_BUCKET = new WriteExpiry(null, null);
+record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
+    static final WriteExpiry BUCKET_DEFAULT = new WriteExpiry(null, null);
     static final WriteExpiry NONE = new WriteExpiry("none", null);
 
     private static final String HEADER = "Coterie-Expires";
@@ -29,15 +29,16 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant at) {
     }
 
     Request addTo(Request request) {
-        return request.with("Coterie-TTL", ttl).with(HEADER, at == null ? null : at.toString());
+        return request.with("Coterie-TTL", ttl)
+                .with(HEADER, expiresAt == null ? null : expiresAt.toString());
     }
 
     void addTo(ObjectNode entry) {
         if (ttl != null) {
             entry.put("ttl", ttl);
         }
-        if (at != null) {
-            entry.put("expiresAt", at.toString());
+        if (expiresAt != null) {
+            entry.put("expiresAt", expiresAt.toString());
         }
     }
 
@@ -45,8 +46,10 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant at) {
      * Returns the response to a write, unless it has failed or lost its expiry. A node of version
      * 0.2.0 ignores the headers without an error.
      */
-    Response confirmed(Response response) {
-        if (of(response.successful()).isEmpty() && !equals(OF_BUCKET) && !equals(NONE)) {
+    Response requireExpiryApplied(Response response) {
+        if (parseHeader(response.successful()).isEmpty()
+                && !equals(BUCKET_DEFAULT)
+                && !equals(NONE)) {
             throw new CoterieException(
                     response.status(),
                     "unsupported",
@@ -57,25 +60,25 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant at) {
         return response;
     }
 
-    private static Optional<Instant> of(Response response) {
+    private static Optional<Instant> parseHeader(Response response) {
         return Optional.ofNullable(response.header(HEADER)).map(Instant::parse);
     }
 
     /** The expiry that a read or a touch reports. Of siblings, it is that of the last to expire. */
-    static Optional<Instant> reported(Response response) {
+    static Optional<Instant> reportedExpiry(Response response) {
         if (response.status() != 300) {
-            return response.isAbsent() ? Optional.empty() : of(response.successful());
+            return response.isAbsent() ? Optional.empty() : parseHeader(response.successful());
         }
-        Instant last = Instant.MIN;
+        Instant latest = Instant.MIN;
         for (JsonNode sibling : response.json().path("siblings")) {
             if (sibling.has("contentType")) {
-                Instant at =
+                Instant expiresAt =
                         sibling.has("expiresAt")
                                 ? Instant.parse(sibling.get("expiresAt").asText())
                                 : Instant.MAX;
-                last = at.isAfter(last) ? at : last;
+                latest = expiresAt.isAfter(latest) ? expiresAt : latest;
             }
         }
-        return Optional.of(last).filter(Instant.MAX::isAfter);
+        return Optional.of(latest).filter(Instant.MAX::isAfter);
     }
 }

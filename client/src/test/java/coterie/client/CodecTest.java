@@ -12,10 +12,10 @@ class CodecTest {
 
     record Order(Instant at, LocalDate day, ZonedDateTime due, Duration takes) {}
 
-    record Older(Instant at) {}
+    record OrderWithFewerFields(Instant at) {}
 
     @Test
-    void jsonHasTimesAsTextAndIgnoresUnknownFields() throws Exception {
+    void jsonCodecWritesTimesAsTextAndIgnoresUnknownFields() throws Exception {
         Order order =
                 new Order(
                         Instant.ofEpochMilli(1),
@@ -28,6 +28,7 @@ class CodecTest {
                 .asString()
                 .contains("\"1970-01-01T00:00:00.001Z\"", "\"2040-01-02\"", "\"PT5M\"");
         assertThat(Codec.json(Order.class).decoder().apply(json)).isEqualTo(order);
-        assertThat(Codec.json(Older.class).decoder().apply(json).at()).isEqualTo(order.at());
+        assertThat(Codec.json(OrderWithFewerFields.class).decoder().apply(json).at())
+                .isEqualTo(order.at());
     }
 }

@@ -13,7 +13,7 @@ class DocumentCodecTest {
         byte[] document = "{\"siblings\":[".repeat(900).getBytes(StandardCharsets.UTF_8);
         try (JsonParser parser = DocumentCodec.JSON.createParser(document)) {
             parser.nextToken();
-            assertThatThrownBy(() -> DocumentCodec.event(parser, document))
+            assertThatThrownBy(() -> DocumentCodec.readEntry(parser, document))
                     .hasMessageContaining("16 levels");
         }
     }

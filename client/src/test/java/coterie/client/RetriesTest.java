@@ -27,14 +27,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What is sent again, against a server that answers as it is told. */
 class RetriesTest {
 
-    private final Queue<String> script = new ConcurrentLinkedQueue<>();
-    private final List<String> ids = new CopyOnWriteArrayList<>();
+    private final Queue<String> scriptedResponses = new ConcurrentLinkedQueue<>();
+    private final List<String> requestIds = new CopyOnWriteArrayList<>();
     private final HttpServer server =
             HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     private final String url = "http://127.0.0.1:" + server.getAddress().getPort();
 
     RetriesTest() throws IOException {
-        server.createContext("/", this::answer);
+        server.createContext("/", this::respond);
         server.start();
     }
 
@@ -44,10 +44,11 @@ class RetriesTest {
     }
 
     /** An answer is a status, a code and perhaps an outcome, or what becomes of the connection. */
-    private void answer(HttpExchange exchange) throws IOException {
+    private void respond(HttpExchange exchange) throws IOException {
         exchange.getRequestBody().readAllBytes();
-        ids.add(String.valueOf(exchange.getRequestHeaders().getFirst("Coterie-Request-Id")));
-        String[] words = Objects.requireNonNullElse(script.poll(), "200 fine").split(" ", -1);
+        requestIds.add(String.valueOf(exchange.getRequestHeaders().getFirst("Coterie-Request-Id")));
+        String[] words =
+                Objects.requireNonNullElse(scriptedResponses.poll(), "200 fine").split(" ", -1);
         if (words[0].equals("stalls")) {
             exchange.sendResponseHeaders(200, 9);
             exchange.getResponseBody().flush();
@@ -64,7 +65,7 @@ class RetriesTest {
         exchange.close();
     }
 
-    private static String ending(CompletableFuture<?> request) {
+    private static String outcomeOf(CompletableFuture<?> request) {
         try {
             request.join();
             return "done";
@@ -94,40 +95,40 @@ class RetriesTest {
         "strong, breaks;412 precondition-failed, 2, refused",
         "strong, 429 overloaded;429 overloaded, 2, refused"
     })
-    void aRequestIsSentAgainOnlyWhereThatDoesNoHarm(
-            String kind, String answers, int sendings, String ending) {
-        script.addAll(List.of(answers.split(";", -1)));
+    void requestIsRetriedOnlyWhenSafe(
+            String kind, String responses, int expectedAttempts, String expectedOutcome) {
+        scriptedResponses.addAll(List.of(responses.split(";", -1)));
         Coterie client = Coterie.builder(url).attempts(2).build();
         Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
 
         assertThat(
-                        ending(
+                        outcomeOf(
                                 switch (kind) {
                                     case "read" -> bucket.get("k");
                                     case "write" -> bucket.add("k", "v");
                                     default -> client.strongBucket("b", Codec.TEXT).put("k", "v");
                                 }))
-                .isEqualTo(ending);
-        assertThat(ids).hasSize(sendings).containsOnly(ids.get(0));
+                .isEqualTo(expectedOutcome);
+        assertThat(requestIds).hasSize(expectedAttempts).containsOnly(requestIds.get(0));
     }
 
     @Test
-    void aNodeThatIsDownHasDoneNothingAndIsPassedOver() throws IOException {
-        try (Socket deaf = new Socket()) {
-            deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    void refusedConnectionIsNotAppliedAndItsNodeIsSkipped() throws IOException {
+        try (Socket nonListening = new Socket()) {
+            nonListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             Bucket<String> bucket =
-                    Coterie.builder("http://127.0.0.1:" + deaf.getLocalPort(), url)
+                    Coterie.builder("http://127.0.0.1:" + nonListening.getLocalPort(), url)
                             .attempts(1)
                             .build()
                             .bucket("b", Codec.TEXT, String::concat);
-            assertThat(Stream.generate(() -> ending(bucket.add("k", "v"))).limit(3))
+            assertThat(Stream.generate(() -> outcomeOf(bucket.add("k", "v"))).limit(3))
                     .containsExactly("refused", "done", "done");
         }
     }
 
     @Test
-    void anAnswerThatStallsIsGivenUp() {
-        script.addAll(List.of("stalls", "stalls"));
+    void stalledResponseTimesOut() {
+        scriptedResponses.addAll(List.of("stalls", "stalls"));
         Coterie client = Coterie.builder(url).attempts(1).patience(Duration.ofMillis(500)).build();
         assertThatThrownBy(client.send(Request.of("GET", "/"))::join)
                 .hasMessageContaining("no response in time");
@@ -141,10 +142,10 @@ class RetriesTest {
     }
 
     @Test
-    void aCommitThatIsCalledAgainStaysInDoubt() {
-        script.addAll(List.of("breaks", "429 overloaded"));
+    void repeatedCommitKeepsUnknownOutcomeUntilItSucceeds() {
+        scriptedResponses.addAll(List.of("breaks", "429 overloaded"));
         Transaction transaction = Coterie.builder(url).attempts(1).build().transaction();
-        assertThat(Stream.generate(() -> ending(transaction.commit())).limit(3))
+        assertThat(Stream.generate(() -> outcomeOf(transaction.commit())).limit(3))
                 .containsExactly("unknown", "unknown", "done");
     }
 }

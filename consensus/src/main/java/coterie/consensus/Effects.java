@@ -11,19 +11,19 @@ import java.util.List;
  * <p>Further inputs need not wait for these actions. However, effects must be executed in input
  * order, each after the previous one has completed, even if it persists nothing.
  *
- * @param persist the writes, in order; may be empty
- * @param then the actions to perform once the writes are durable
+ * @param writes the writes, in order; may be empty
+ * @param afterPersist the actions to perform once the writes are durable
  */
-public record Effects(List<LogState.Write> persist, Then then) {
+public record Effects(List<LogState.Write> writes, AfterPersist afterPersist) {
 
     /** Copies. */
     public Effects {
-        persist = List.copyOf(persist);
+        writes = List.copyOf(writes);
     }
 
     /** Whether there is nothing to do. */
     public boolean isEmpty() {
-        return persist.isEmpty() && then.isEmpty();
+        return writes.isEmpty() && afterPersist.isEmpty();
     }
 
     /**
@@ -31,21 +31,22 @@ public record Effects(List<LogState.Write> persist, Then then) {
      *
      * @param sends the messages to send, in order; any may be lost. A message to this node is fed
      *     back as an input, so that its own vote also counts only once it is durable
-     * @param notices the notifications for the log's user
+     * @param notifications the notifications for the log's user
      * @param events rare events to count, as constants of the protocol's own enum
      */
-    public record Then(List<Send> sends, List<LogNotification> notices, List<Enum<?>> events) {
+    public record AfterPersist(
+            List<Send> sends, List<LogNotification> notifications, List<Enum<?>> events) {
 
         /** Copies. */
-        public Then {
+        public AfterPersist {
             sends = List.copyOf(sends);
-            notices = List.copyOf(notices);
+            notifications = List.copyOf(notifications);
             events = List.copyOf(events);
         }
 
         /** Whether there is nothing to do. */
         public boolean isEmpty() {
-            return sends.isEmpty() && notices.isEmpty() && events.isEmpty();
+            return sends.isEmpty() && notifications.isEmpty() && events.isEmpty();
         }
     }
 

@@ -11,7 +11,7 @@ public interface LogMessage {
     Generation generation();
 
     /** Whether it asks for a vote; who may have forgotten how it voted must not answer. */
-    boolean asksForVote();
+    boolean isVoteRequest();
 
     /** What it brings in place of all that its receiver knows, or null. */
     default @Nullable Snapshot snapshot() {

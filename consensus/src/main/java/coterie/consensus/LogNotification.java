@@ -3,7 +3,7 @@ package coterie.consensus;
 /** A notification from the replicated log to the local node. */
 public sealed interface LogNotification
         permits LogNotification.Learned,
-                LogNotification.Installed,
+                LogNotification.SnapshotInstalled,
                 LogNotification.LeadershipConfirmed,
                 ProposalOutcome {
 
@@ -16,16 +16,16 @@ public sealed interface LogNotification
     record Learned(LogSlot slot, Entry entry, boolean effective) implements LogNotification {}
 
     /** The state machine was restored from a snapshot. */
-    record Installed(Generation generation, LogSlot slot) implements LogNotification {}
+    record SnapshotInstalled(Generation generation, LogSlot slot) implements LogNotification {}
 
     /**
      * This node is the leader and has learned everything chosen before {@code sinceNanos}. Since
      * then, a majority of the voters has confirmed that it follows no later leader.
      *
      * @param term a number that differs each time this node becomes leader within a generation
-     * @param next the first slot that this node has not learned
+     * @param nextSlot the first slot that this node has not learned
      * @param sinceNanos a time on this node's clock
      */
-    record LeadershipConfirmed(long term, LogSlot next, long sinceNanos)
+    record LeadershipConfirmed(long term, LogSlot nextSlot, long sinceNanos)
             implements LogNotification {}
 }

@@ -13,9 +13,9 @@ import java.util.Comparator;
  *
  * @param proposer the original proposer
  * @param number a random number
- * @param bornAfter the last slot that the proposer knew when it created the proposal
+ * @param createdAfter the last slot that the proposer knew when it created the proposal
  */
-public record ProposalId(NodeId proposer, long number, LogSlot bornAfter)
+public record ProposalId(NodeId proposer, long number, LogSlot createdAfter)
         implements Comparable<ProposalId> {
 
     /** An entry that is chosen more slots after its birth has no effect. */
@@ -24,11 +24,11 @@ public record ProposalId(NodeId proposer, long number, LogSlot bornAfter)
     private static final Comparator<ProposalId> ORDER =
             Comparator.comparing(ProposalId::proposer)
                     .thenComparingLong(ProposalId::number)
-                    .thenComparing(ProposalId::bornAfter);
+                    .thenComparing(ProposalId::createdAfter);
 
     /** The last slot at which it counts. */
-    public LogSlot last() {
-        return bornAfter.plus(WINDOW_SLOTS);
+    public LogSlot lastValidSlot() {
+        return createdAfter.plus(WINDOW_SLOTS);
     }
 
     /** Orders by proposer, then by number: for maps, it means nothing. */

@@ -13,7 +13,7 @@ public sealed interface ProposalOutcome extends LogNotification {
     record Ineffective(ProposalId id) implements ProposalOutcome {}
 
     /** The proposal was never sent, so it has no effect. */
-    record Refused(ProposalId id, Cause cause) implements ProposalOutcome {}
+    record Rejected(ProposalId id, Cause cause) implements ProposalOutcome {}
 
     /** The proposal timed out. It may still be chosen. */
     record Unknown(ProposalId id) implements ProposalOutcome {}

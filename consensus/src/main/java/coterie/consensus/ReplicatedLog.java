@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 public interface ReplicatedLog {
 
     /** How often it is to be told the time. */
-    long tickNanos();
+    long tickIntervalNanos();
 
     /** Whether it waits for nothing but heartbeats, so that every fifth tick is enough. */
-    boolean isAtRest(long nowNanos);
+    boolean isIdle(long nowNanos);
 
     /** Time has passed. */
     Effects tick(long nowNanos);
@@ -26,13 +26,13 @@ public interface ReplicatedLog {
     Effects receive(NodeId from, LogMessage message, long nowNanos);
 
     /** A name for a proposal of this node, to be used at once. */
-    ProposalId nextId();
+    ProposalId newProposalId();
 
     /**
      * Proposes, or has the leader propose. Exactly one {@link ProposalOutcome} will tell how it
      * ended.
      *
-     * @param entry with an id of this node, {@link #nextId}
+     * @param entry with an id of this node, {@link #newProposalId}
      * @param timeoutNanos how long to try; what is in progress then may yet be chosen
      */
     Effects propose(Entry entry, long timeoutNanos, long nowNanos);
@@ -41,7 +41,7 @@ public interface ReplicatedLog {
      * Makes sure that a {@link LogNotification.LeadershipConfirmed} with a time of {@code nowNanos}
      * or later is told soon, as long as this node leads and reaches a majority.
      */
-    Effects confirm(long nowNanos);
+    Effects confirmLeadership(long nowNanos);
 
     /**
      * Asks the peer for what this node has missed: it is said to know more. A node that joins knows
@@ -53,7 +53,7 @@ public interface ReplicatedLog {
      * The disk is older than what this node has done, so that it may have forgotten how it voted.
      * It goes on under a new incarnation, whose votes count once the log has admitted it.
      */
-    Effects forgot(long nowNanos);
+    Effects onRollbackDetected(long nowNanos);
 
     /**
      * All that was chosen so far, as far as this node has learned, for one who begins with that.
@@ -63,20 +63,20 @@ public interface ReplicatedLog {
     Snapshot snapshot();
 
     /** The first slot that it has not learned. */
-    LogSlot next();
+    LogSlot nextSlot();
 
     /** Those who vote in that slot. */
     Voters voters();
 
     /** Whether it is one of them, and its incarnation the one that counts. */
-    boolean mayVote();
+    boolean canVote();
 
     /** Who leads, as far as it knows; null if nobody was heard for long. */
     @Nullable NodeId leader(long nowNanos);
 
     /**
-     * A member's incarnation, to make a voter of it; {@link Voters#UNKNOWN} if this node has not
-     * heard of it.
+     * A member's incarnation, to make a voter of it; {@link Voters#UNKNOWN_INCARNATION} if this
+     * node has not heard of it.
      */
     long incarnationOf(NodeId member);
 }

@@ -8,20 +8,24 @@ import java.util.List;
  * @param generation the log's generation
  * @param slot the last slot covered
  * @param voters the voters after that slot
- * @param recent the proposals chosen in the last {@link ProposalId#WINDOW_SLOTS}, in slot order, so
- *     that none takes effect twice
+ * @param recentProposals the proposals chosen in the last {@link ProposalId#WINDOW_SLOTS}, in slot
+ *     order, so that none takes effect twice
  * @param state the state of the {@link StateMachine}
  */
 public record Snapshot(
-        Generation generation, LogSlot slot, Voters voters, List<Chosen> recent, Bytes state) {
+        Generation generation,
+        LogSlot slot,
+        Voters voters,
+        List<Chosen> recentProposals,
+        Bytes state) {
 
     /** What a node has that knows of no log yet. */
-    public static final Snapshot NOTHING =
-            new Snapshot(Generation.NONE, LogSlot.ZERO, Voters.NOBODY, List.of(), Bytes.EMPTY);
+    public static final Snapshot EMPTY =
+            new Snapshot(Generation.NONE, LogSlot.ZERO, Voters.EMPTY, List.of(), Bytes.EMPTY);
 
     /** Copies. */
     public Snapshot {
-        recent = List.copyOf(recent);
+        recentProposals = List.copyOf(recentProposals);
     }
 
     /** What every founder begins with. It must be the same for all of them. */
@@ -30,8 +34,8 @@ public record Snapshot(
     }
 
     /** The same as the beginning of another generation. */
-    public Snapshot in(Generation other) {
-        return new Snapshot(other, slot, voters, recent, state);
+    public Snapshot withGeneration(Generation newGeneration) {
+        return new Snapshot(newGeneration, slot, voters, recentProposals, state);
     }
 
     /**

@@ -14,43 +14,43 @@ import java.util.TreeMap;
  * not count until a log entry admits it. Until then, the voter is equivalent to a failed one.
  *
  * @param incarnations the incarnation of each voter, sorted by node; it lasts as long as the node's
- *     disk, and is {@link #UNKNOWN} for a voter that has not been admitted yet
+ *     disk, and is {@link #UNKNOWN_INCARNATION} for a voter that has not been admitted yet
  */
 public record Voters(SortedMap<NodeId, Long> incarnations) {
 
     /** Nobody's incarnation. */
-    public static final long UNKNOWN = 0;
+    public static final long UNKNOWN_INCARNATION = 0;
 
     /** The most voters that there may be. */
-    public static final int MAX = 7;
+    public static final int MAX_VOTERS = 7;
 
     /** Nobody. */
-    public static final Voters NOBODY = new Voters(new TreeMap<>());
+    public static final Voters EMPTY = new Voters(new TreeMap<>());
 
     /**
      * Copies.
      *
-     * @throws IllegalArgumentException where there are more than {@link #MAX}
+     * @throws IllegalArgumentException where there are more than {@link #MAX_VOTERS}
      */
     public Voters {
         incarnations = Collections.unmodifiableSortedMap(new TreeMap<>(incarnations));
-        if (incarnations.size() > MAX) {
+        if (incarnations.size() > MAX_VOTERS) {
             throw new IllegalArgumentException(
-                    incarnations.size() + " voters are more than " + MAX);
+                    incarnations.size() + " voters are more than " + MAX_VOTERS);
         }
     }
 
     /** The founders, whose incarnations nobody knows yet. */
     public static Voters initial(Collection<NodeId> nodes) {
         SortedMap<NodeId, Long> initialMembers = new TreeMap<>();
-        nodes.forEach(node -> initialMembers.put(node, UNKNOWN));
+        nodes.forEach(node -> initialMembers.put(node, UNKNOWN_INCARNATION));
         return new Voters(initialMembers);
     }
 
     /** Whether these are founders of whom none has been admitted: those of slot 1. */
     public boolean isBootstrapping() {
         for (long incarnation : incarnations.values()) {
-            if (incarnation != UNKNOWN) {
+            if (incarnation != UNKNOWN_INCARNATION) {
                 return false;
             }
         }
@@ -62,9 +62,9 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
         return incarnations.containsKey(node);
     }
 
-    /** The incarnation that has been admitted, or {@link #UNKNOWN}. */
+    /** The incarnation that has been admitted, or {@link #UNKNOWN_INCARNATION}. */
     public long incarnationOf(NodeId node) {
-        return incarnations.getOrDefault(node, UNKNOWN);
+        return incarnations.getOrDefault(node, UNKNOWN_INCARNATION);
     }
 
     /**
@@ -73,7 +73,7 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
      */
     public boolean admits(NodeId node, long incarnation) {
         return contains(node)
-                && incarnation != UNKNOWN
+                && incarnation != UNKNOWN_INCARNATION
                 && (isBootstrapping() || incarnationOf(node) == incarnation);
     }
 
@@ -114,7 +114,10 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
                 text.append(text.length() == 1 ? "" : ", ")
                         .append(node)
                         .append(':')
-                        .append(incarnation == UNKNOWN ? "?" : Long.toHexString(incarnation)));
+                        .append(
+                                incarnation == UNKNOWN_INCARNATION
+                                        ? "?"
+                                        : Long.toHexString(incarnation)));
         return text.append('}').toString();
     }
 }

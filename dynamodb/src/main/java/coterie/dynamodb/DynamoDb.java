@@ -9,10 +9,10 @@ import coterie.dynamodb.store.JobRunner;
 import coterie.dynamodb.store.Loop;
 import coterie.dynamodb.store.Scope;
 import coterie.dynamodb.store.Store;
-import coterie.dynamodb.table.EchoedOptions;
+import coterie.dynamodb.table.NoOpTableOptions;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.replication.Node;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,25 +30,25 @@ public final class DynamoDb {
     private static final int LARGE_BODY_BYTES = 1 << 20;
 
     private final List<Store> stores;
-    private final EchoedOptions options;
-    private final AtomicInteger requests = new AtomicInteger();
+    private final NoOpTableOptions noOpOptions;
+    private final AtomicInteger requestCounter = new AtomicInteger();
 
-    public DynamoDb(Node node, List<ShardParts> shards, boolean echoesOptions) {
+    public DynamoDb(Node node, List<ShardDependencies> shards, boolean acceptsNoOpOptions) {
         this(
                 shards.stream()
                         .map(shard ->
                                 new Loop(
-                                        new NodeCluster(node),
+                                        new LocalNodeServices(node),
                                         shard.environment(),
                                         shard.mailbox(),
                                         shards.size()))
                         .toList(),
-                echoesOptions);
+                acceptsNoOpOptions);
     }
 
-    DynamoDb(List<Loop> loops, boolean echoesOptions) {
-        this.options = new EchoedOptions(echoesOptions);
-        this.stores = Store.on(loops);
+    DynamoDb(List<Loop> loops, boolean acceptsNoOpOptions) {
+        this.noOpOptions = new NoOpTableOptions(acceptsNoOpOptions);
+        this.stores = Store.forLoops(loops);
     }
 
     /** The names of the supported operations. */
@@ -68,12 +68,13 @@ public final class DynamoDb {
         Store store =
                 request.body().length > LARGE_BODY_BYTES
                         ? stores.getLast()
-                        : stores.get(Math.floorMod(requests.getAndIncrement(), stores.size()));
+                        : stores.get(
+                                Math.floorMod(requestCounter.getAndIncrement(), stores.size()));
         Scope scope = new Scope(store.loop());
         store.loop()
                 .post(() ->
                         Futures.detach(
-                                scope.awaitUpgrade()
+                                scope.awaitApiSupport()
                                         .thenCompose(_ -> run(request, store, scope))
                                         .thenApply(json ->
                                                 new DynamoResponse(
@@ -81,16 +82,16 @@ public final class DynamoDb {
                                         .exceptionally(failure ->
                                                 DynamoResponse.of(Futures.asError(failure)))
                                         .thenAccept(response -> {
-                                            scope.release();
+                                            scope.releaseMemory();
                                             listener.accept(response);
                                         })));
     }
 
     private CompletableFuture<ObjectNode> run(DynamoRequest request, Store store, Scope scope) {
         Operations.Operation operation = Operations.of(request.target());
-        scope.hold(request.body().length);
+        scope.reserveMemory(request.body().length);
         RequestParser.Parsed parsed = RequestParser.parse(request.body(), operation.shape());
-        scope.hold(parsed.heapBytes());
+        scope.reserveMemory(parsed.heapBytes());
         return operation
                 .handler()
                 .apply(
@@ -98,10 +99,10 @@ public final class DynamoDb {
                                 parsed.parameters(),
                                 store,
                                 scope,
-                                options,
+                                noOpOptions,
                                 request.host(),
                                 request.caller(),
-                                request.isAllowed(),
-                                request.auditStart()));
+                                request.hasRole(),
+                                request.auditLogger()));
     }
 }

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
  *
  * @param target the {@code X-Amz-Target} header
  * @param caller the name of the access token, or empty
- * @param isAllowed whether the caller has a role on a table; thread-safe
- * @param auditStart logs that an authorized deletion begins, and then runs a task on any thread
+ * @param hasRole whether the caller has a role on a table; thread-safe
+ * @param auditLogger logs that an authorized deletion begins, and then runs a task on any thread
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record DynamoRequest(
@@ -18,5 +18,5 @@ public record DynamoRequest(
         byte[] body,
         String host,
         String caller,
-        BiPredicate<Role, String> isAllowed,
-        Consumer<Runnable> auditStart) {}
+        BiPredicate<Role, String> hasRole,
+        Consumer<Runnable> auditLogger) {}

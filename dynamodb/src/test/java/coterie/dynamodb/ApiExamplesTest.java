@@ -26,36 +26,36 @@ class ApiExamplesTest {
     @ParameterizedTest
     @ValueSource(strings = {"items", "indexes", "transactions", "tables", "options"})
     void responsesAreAsDocumented(String name) throws IOException {
-        IdealCluster cluster = new IdealCluster();
+        FakeDynamoCluster cluster = new FakeDynamoCluster();
         List<String> lines =
                 Files.readAllLines(Path.of("src/test/resources/examples", name + ".txt"));
         ObjectNode response = DynamoJson.object();
         int node = 0;
         for (int i = 0; i < lines.size(); i++) {
             String[] words = lines.get(i).split(" ", 2);
-            String place = name + ".txt:" + (i + 1) + " after " + response;
+            String location = name + ".txt:" + (i + 1) + " after " + response;
             switch (words[0].startsWith("/") ? "/" : words[0]) {
                 case "", "#" -> {}
                 case "node" -> node = Integer.parseInt(words[1]);
                 case "version" -> cluster.version = ClusterVersion.valueOf(words[1]);
-                case "wait" -> cluster.time.pass(1_000 * Long.parseLong(words[1]));
-                case "lacks" -> assertThat(response.findValues(words[1])).as(place).isEmpty();
-                case "=" -> assertThat(response).as(place).isEqualTo(Requests.json(words[1]));
+                case "wait" -> cluster.time.advanceMillis(1_000 * Long.parseLong(words[1]));
+                case "lacks" -> assertThat(response.findValues(words[1])).as(location).isEmpty();
+                case "=" -> assertThat(response).as(location).isEqualTo(Requests.json(words[1]));
                 case "/" ->
                         assertThat(response.at(words[0]))
-                                .as(place)
+                                .as(location)
                                 .isEqualTo(Requests.json("{v:$}", words[1]).get("v"));
                 case "!" ->
                         assertThat(
-                                        Requests.error(response)
+                                        Requests.errorName(response)
                                                 + " "
                                                 + response.path("message").asText())
-                                .as(place)
+                                .as(location)
                                 .contains(words[1].split(" ", 2));
                 default -> {
-                    response = cluster.start(node, words[0], Requests.json(words[1])).get();
+                    response = cluster.sendAsync(node, words[0], Requests.json(words[1])).get();
                     if (i + 1 == lines.size() || !lines.get(i + 1).startsWith("!")) {
-                        assertThat(Requests.error(response))
+                        assertThat(Requests.errorName(response))
                                 .as("%s: %s", lines.get(i), response)
                                 .isEmpty();
                     }

@@ -39,7 +39,7 @@ class DifferentialTest {
     private static final int REQUESTS =
             Math.min(30_000, 2 * Integer.getInteger("fuzz.inputs", 2_000));
 
-    private final IdealCluster cluster = new IdealCluster();
+    private final FakeDynamoCluster cluster = new FakeDynamoCluster();
 
     @Test
     @Timeout(600)
@@ -58,7 +58,7 @@ class DifferentialTest {
     }
 
     private void compare(URI dynalite) throws IOException {
-        cluster.ok("CreateTable", RandomRequests.table("tbl"));
+        cluster.callSuccessfully("CreateTable", RandomRequests.table("tbl"));
         JsonNode table = send(dynalite, "CreateTable", RandomRequests.table("tbl"));
         while (!table.findPath("TableStatus").asText().equals("ACTIVE")) {
             table = send(dynalite, "DescribeTable", Requests.json("{TableName:'tbl'}"));
@@ -67,20 +67,21 @@ class DifferentialTest {
         int successes = 0;
         for (int seed = 0; seed < REQUESTS && differences.size() < 20; seed++) {
             RandomRequests.Request request = new RandomRequests(new SplittableRandom(seed)).next();
-            JsonNode ours = normalize(request, cluster.call(request.operation(), request.body()));
-            JsonNode theirs =
+            JsonNode coterieResponse =
+                    normalize(request, cluster.call(request.operation(), request.body()));
+            JsonNode dynaliteResponse =
                     normalize(request, send(dynalite, request.operation(), request.body()));
-            successes += ours.isObject() ? 1 : 0;
-            if (!ours.equals(theirs)) {
+            successes += coterieResponse.isObject() ? 1 : 0;
+            if (!coterieResponse.equals(dynaliteResponse)) {
                 differences.add(
                         ("\n"
                                         + seed
                                         + " "
                                         + request
                                         + "\n  Coterie: "
-                                        + ours
+                                        + coterieResponse
                                         + "\n  dynalite: "
-                                        + theirs)
+                                        + dynaliteResponse)
                                 .replaceAll("x{20,}", "x…"));
             }
         }
@@ -129,7 +130,7 @@ class DifferentialTest {
             // dynalite words syntax errors its own way, and has a second message for a start key of
             // another partition.
             return TextNode.valueOf(
-                    Requests.error(response)
+                    Requests.errorName(response)
                             + ": "
                             + message.replaceFirst("(Expression: Syntax error;).*", "$1")
                                     .replace(

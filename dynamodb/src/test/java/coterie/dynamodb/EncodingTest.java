@@ -95,7 +95,7 @@ class EncodingTest {
     }
 
     @Test
-    void itemsSurviveBothCodecs() {
+    void itemsRoundTripThroughBinaryAndJsonCodecs() {
         Property.forAll(
                 500,
                 random -> item(new RandomRequests(random).item()),
@@ -107,7 +107,7 @@ class EncodingTest {
     }
 
     @Test
-    void damagedItemsAreDecodedOrRejected() {
+    void corruptItemsAreDecodedOrRejected() {
         byte[] intact = encode(item(ALL_TYPES));
         Fuzz.bytes(
                 _ -> intact,
@@ -124,7 +124,7 @@ class EncodingTest {
                 "UpdateExpression|SET b = if_not_exists(c, sk) - :v, #n = list_append(a,"
                         + " a) REMOVE a[3].s ADD d :v"
             })
-    void damagedExpressionsAreEvaluatedOrRejected(String parameter, String intact) {
+    void corruptExpressionsAreEvaluatedOrRejected(String parameter, String intact) {
         Item item = item(ALL_TYPES);
         ObjectNode request = Requests.json("{ExpressionAttributeNames:{'#n':'n'}}");
         request.putObject("ExpressionAttributeValues").putPOJO(":v", Scalar.number("1"));
@@ -132,16 +132,17 @@ class EncodingTest {
                 List.of(intact),
                 text -> {
                     Expressions parsed =
-                            Expressions.parse(request.put(parameter, text), Expressions.Use.UPDATE);
+                            Expressions.parse(
+                                    request.put(parameter, text), Expressions.RequestKind.UPDATE);
                     boolean _ = parsed.matches(parsed.update().apply(item, item));
                 },
                 DynamoException.class);
     }
 
     @Test
-    void noDamagedRequestCausesAnInternalError() {
-        IdealCluster cluster = new IdealCluster();
-        cluster.ok("CreateTable", RandomRequests.table("tbl"));
+    void corruptRequestNeverCausesInternalError() {
+        FakeDynamoCluster cluster = new FakeDynamoCluster();
+        cluster.callSuccessfully("CreateTable", RandomRequests.table("tbl"));
         Fuzz.bytes(
                 random -> {
                     RandomRequests.Request request = new RandomRequests(random).next();
@@ -150,8 +151,8 @@ class EncodingTest {
                 bytes -> {
                     String[] parts = (new String(bytes, ISO_8859_1) + " ").split(" ", 2);
                     assertThat(
-                                    Requests.error(
-                                            cluster.start(
+                                    Requests.errorName(
+                                            cluster.sendAsync(
                                                             0,
                                                             parts[0],
                                                             parts[1].getBytes(ISO_8859_1))

@@ -24,10 +24,10 @@ class MultiAttributeIndexTest {
     /** In order. They are prefixes of each other, contain the terminator, or get truncated. */
     private static final List<String> VALUES = List.of("\0", "a", "a\0", "a".repeat(400), "b");
 
-    private final IdealCluster cluster = new IdealCluster();
+    private final FakeDynamoCluster cluster = new FakeDynamoCluster();
 
     MultiAttributeIndexTest() {
-        cluster.ok("CreateTable", Requests.table("tbl"));
+        cluster.callSuccessfully("CreateTable", Requests.table("tbl"));
     }
 
     /** Each letter is an attribute, and capitals belong to the partition key. */
@@ -38,7 +38,7 @@ class MultiAttributeIndexTest {
                 request.withObject("/GlobalSecondaryIndexUpdates/0/Create").putArray("KeySchema");
         for (int i = 0; i < letters.length(); i++) {
             char letter = letters.charAt(i);
-            definitions.add(Requests.definition(String.valueOf(letter), "S"));
+            definitions.add(Requests.attributeDefinition(String.valueOf(letter), "S"));
             schema.add(
                     json(
                             "{AttributeName:'$', KeyType:'$'}",
@@ -54,7 +54,7 @@ class MultiAttributeIndexTest {
         for (int i = 0; i < values.length; i++) {
             item.putObject("ABxyz".substring(i, i + 1)).put("S", values[i]);
         }
-        cluster.ok("PutItem", json("{TableName:'tbl', Item:$}", item));
+        cluster.callSuccessfully("PutItem", json("{TableName:'tbl', Item:$}", item));
         return item;
     }
 
@@ -73,23 +73,23 @@ class MultiAttributeIndexTest {
 
     private void assertFinds(String condition, String value, List<JsonNode> expected) {
         ObjectNode query = query(condition, value);
-        assertThat(cluster.items("Query", query)).as(condition).isEqualTo(expected);
-        assertThat(cluster.items("Query", query.put("ScanIndexForward", false)))
+        assertThat(cluster.readAllPages("Query", query)).as(condition).isEqualTo(expected);
+        assertThat(cluster.readAllPages("Query", query.put("ScanIndexForward", false)))
                 .isEqualTo(expected.reversed());
     }
 
     @Test
     void everyConditionSelectsItsItemsInOrder() {
-        List<JsonNode> all = new ArrayList<>();
+        List<JsonNode> items = new ArrayList<>();
         for (String x : VALUES) {
             for (String y : VALUES) {
-                VALUES.forEach(z -> all.add(put("pp", "pp", x, y, z)));
+                VALUES.forEach(z -> items.add(put("pp", "pp", x, y, z)));
             }
         }
-        assertThat(Requests.error(addIndex("ABxyz"))).isEmpty();
+        assertThat(Requests.errorName(addIndex("ABxyz"))).isEmpty();
         put("p", "ppp", "a", "a", "a");
         put("pp", "pp", "a");
-        cluster.time.pass(60_000);
+        cluster.time.advanceMillis(60_000);
         Map<String, BiPredicate<String, String>> operators =
                 Map.of(
                         "# = :v",
@@ -106,21 +106,21 @@ class MultiAttributeIndexTest {
                         (a, b) -> a.compareTo(b) > 0,
                         "# >= :v",
                         (a, b) -> a.compareTo(b) >= 0);
-        assertFinds("A = :p AND B = :p", "", all);
+        assertFinds("A = :p AND B = :p", "", items);
         for (String value : VALUES) {
             StringBuilder equalities = new StringBuilder("B = :p AND A = :p AND ");
-            List<JsonNode> left = new ArrayList<>(all);
+            List<JsonNode> remaining = new ArrayList<>(items);
             for (String name : List.of("x", "y", "z")) {
                 Function<JsonNode, String> text = item -> item.path(name).path("S").asText();
-                operators.forEach((term, holds) ->
+                operators.forEach((term, predicate) ->
                         assertFinds(
                                 equalities + term.replace("#", name),
                                 value,
-                                left.stream()
-                                        .filter(item -> holds.test(text.apply(item), value))
+                                remaining.stream()
+                                        .filter(item -> predicate.test(text.apply(item), value))
                                         .toList()));
                 equalities.append(name).append(" = :v AND ");
-                left.removeIf(item -> !text.apply(item).equals(value));
+                remaining.removeIf(item -> !text.apply(item).equals(value));
             }
         }
     }
@@ -128,9 +128,9 @@ class MultiAttributeIndexTest {
     @Test
     void anItemNeedsEveryKeyAttributeToBeIndexed() {
         addIndex("ABx");
-        cluster.time.pass(20_000);
+        cluster.time.advanceMillis(20_000);
         assertFinds("A = :p AND B = :p", "", List.of(put("pp", "pp", "a")));
-        cluster.ok(
+        cluster.callSuccessfully(
                 "UpdateItem",
                 json("{TableName:'tbl', Key:{id:{S:'pp/pp/a'}}, UpdateExpression:'REMOVE B'}"));
         assertFinds("A = :p AND B = :p", "", List.of());
@@ -146,7 +146,7 @@ class MultiAttributeIndexTest {
     })
     void conditionsMustFollowTheOrderOfTheKey(String condition, String message) {
         addIndex("ABxyz");
-        cluster.time.pass(20_000);
+        cluster.time.advanceMillis(20_000);
         assertThat(cluster.call("Query", query(condition, "")).toString())
                 .contains("ValidationException", message);
     }
@@ -165,15 +165,15 @@ class MultiAttributeIndexTest {
     }
 
     @Test
-    void theIndexWaitsUntilTheUpgradeIsFinal() {
+    void multiAttributeIndexIsRejectedUntilTheClusterUpgradeIsFinalized() {
         cluster.version = ClusterVersion.V0_3;
         assertThat(addIndex("AB").toString()).contains("several attributes", "upgrade.hold");
         assertThat(addIndex("Axy").toString()).contains("several attributes", "upgrade.hold");
-        assertThat(Requests.error(addIndex("Ax"))).isEmpty();
+        assertThat(Requests.errorName(addIndex("Ax"))).isEmpty();
     }
 
     @Test
-    void onlyItsTableHasTheNewFormat() {
+    void onlyTableWithMultiAttributeIndexUsesFormat2() {
         ObjectNode request = Requests.table("tbl", "g");
         assertThat(storedFormat(request)).isEqualTo(1);
         request.withArray("/GlobalSecondaryIndexes/0/KeySchema").add(request.at("/KeySchema/0"));

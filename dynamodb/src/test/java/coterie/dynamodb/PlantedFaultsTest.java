@@ -30,7 +30,7 @@ class PlantedFaultsTest {
     private static final Path SOURCES = Path.of("src/main/java/coterie/dynamodb");
 
     /** Replaces code in one file, ignoring white space. */
-    record Fault(String name, String file, String schedule, String original, String faulty) {
+    record Fault(String name, String file, String testMethod, String original, String faulty) {
         @Override
         public String toString() {
             return name;
@@ -44,11 +44,11 @@ class PlantedFaultsTest {
                 .skip(1)
                 .map(block -> {
                     List<String> lines = block.lines().toList();
-                    String[] head = lines.getFirst().split(" ", -1);
+                    String[] header = lines.getFirst().split(" ", -1);
                     return new Fault(
-                            head[0],
-                            head[1] + ".java",
-                            head[2],
+                            header[0],
+                            header[1] + ".java",
+                            header[2],
                             lines.get(1).substring(2),
                             lines.get(2).substring(2));
                 });
@@ -64,12 +64,12 @@ class PlantedFaultsTest {
                         .mapToObj(c -> Pattern.quote(Character.toString(c)))
                         .collect(Collectors.joining("\\s*"));
         Path source = SOURCES.resolve(fault.file());
-        Matcher place = Pattern.compile(pattern).matcher(Files.readString(source));
-        assertThat(place.results()).as("occurrences of %s", fault.original()).hasSize(1);
+        Matcher matcher = Pattern.compile(pattern).matcher(Files.readString(source));
+        assertThat(matcher.results()).as("occurrences of %s", fault.original()).hasSize(1);
         Path changed =
                 Files.writeString(
                         classes.resolve(source.getFileName()),
-                        place.replaceFirst(Matcher.quoteReplacement(fault.faulty())));
+                        matcher.replaceFirst(Matcher.quoteReplacement(fault.faulty())));
         assertThat(
                         ToolProvider.getSystemJavaCompiler()
                                 .run(
@@ -89,14 +89,14 @@ class PlantedFaultsTest {
                             locationOf(DynamoDb.class),
                             locationOf(getClass())
                         },
-                        new WithoutModule())) {
-            Class<?> rules = loader.loadClass(StoreRulesTest.class.getName());
-            Constructor<?> constructor = rules.getDeclaredConstructor();
-            Method schedule = rules.getDeclaredMethod(fault.schedule());
+                        new ModuleHidingClassLoader())) {
+            Class<?> testClass = loader.loadClass(StoreRulesTest.class.getName());
+            Constructor<?> constructor = testClass.getDeclaredConstructor();
+            Method testMethod = testClass.getDeclaredMethod(fault.testMethod());
             constructor.setAccessible(true);
-            schedule.setAccessible(true);
+            testMethod.setAccessible(true);
             Object test = constructor.newInstance();
-            assertThatThrownBy(() -> schedule.invoke(test))
+            assertThatThrownBy(() -> testMethod.invoke(test))
                     .cause()
                     .isInstanceOf(AssertionError.class)
                     .hasMessageNotContaining("Internal error");
@@ -108,7 +108,7 @@ class PlantedFaultsTest {
     }
 
     /** Hides this module's classes, so that they are loaded again. */
-    private static final class WithoutModule extends ClassLoader {
+    private static final class ModuleHidingClassLoader extends ClassLoader {
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
             if (name.startsWith("coterie.dynamodb.")) {

@@ -32,8 +32,8 @@ final class RandomRequests {
     static ObjectNode table(String name) {
         ObjectNode table = Requests.sortedTable(name, "N");
         table.withArrayProperty("AttributeDefinitions")
-                .add(Requests.definition("g", "S"))
-                .add(Requests.definition("k", "B"));
+                .add(Requests.attributeDefinition("g", "S"))
+                .add(Requests.attributeDefinition("k", "B"));
         String index =
                 "{IndexName:'$', KeySchema:[{AttributeName:'$', KeyType:'HASH'},"
                         + " {AttributeName:'$', KeyType:'RANGE'}], Projection:$}";
@@ -51,8 +51,8 @@ final class RandomRequests {
     }
 
     private String pick(String choices) {
-        String[] all = choices.split("\\|", -1);
-        return all[random.nextInt(all.length)];
+        String[] options = choices.split("\\|", -1);
+        return options[random.nextInt(options.length)];
     }
 
     private boolean oneIn(int n) {
@@ -60,10 +60,10 @@ final class RandomRequests {
     }
 
     /** A request has at most one deliberate mistake, besides those that arise by chance. */
-    private boolean errs(int oneIn) {
-        boolean errs = !hasMistake && oneIn(oneIn);
-        hasMistake |= errs;
-        return errs;
+    private boolean tryInjectMistake(int oneIn) {
+        boolean injects = !hasMistake && oneIn(oneIn);
+        hasMistake |= injects;
+        return injects;
     }
 
     private String number() {
@@ -85,7 +85,7 @@ final class RandomRequests {
     }
 
     private ObjectNode valueOrMistake(String types) {
-        return errs(60)
+        return tryInjectMistake(60)
                 ? json(
                         pick(
                                 "{}|{N:''}|{N:'1x'}|{N:'1e126'}|{N:'1e-131'}|{NULL:false}|{SS:[]}|{NS:[]}|{BS:[]}|{S:1}"
@@ -99,7 +99,7 @@ final class RandomRequests {
     }
 
     private ObjectNode key() {
-        return errs(25)
+        return tryInjectMistake(25)
                 ? json(
                         pick(
                                 "{}|{id:{S:'a'}}|{id:{N:'1'},sk:{N:'1'}}|{id:{S:'a'},"
@@ -127,8 +127,8 @@ final class RandomRequests {
                         : value(pick("S|N|BOOL|NULL")));
     }
 
-    private String literal(String types) {
-        if (errs(80)) {
+    private String addValuePlaceholder(String types) {
+        if (tryInjectMistake(80)) {
             return ":undefined";
         }
         ObjectNode values = body.withObjectProperty("ExpressionAttributeValues");
@@ -138,7 +138,7 @@ final class RandomRequests {
     }
 
     private String path(String choices) {
-        if (errs(40)) {
+        if (tryInjectMistake(40)) {
             return pick("#undefined|name|m.Status|a b|1a|l[-1]|m.");
         }
         String path = pick(oneIn(8) ? "s|n|ss|x|y|y.z|m.y|m[0]|l[7]" : choices);
@@ -150,7 +150,7 @@ final class RandomRequests {
     }
 
     private String condition(int depth) {
-        if (errs(30)) {
+        if (tryInjectMistake(30)) {
             return pick(
                     "size(s)|nope(s)|contains(s)|s = s|((s <> n))|s|s == n|contains(s, x) ="
                             + " n|begins_with(size(s), x)");
@@ -158,19 +158,31 @@ final class RandomRequests {
         String type = pick("S|N|B");
         String paths = type.toLowerCase(Locale.ROOT) + "|" + pick("s|n|l[0]|m.n|m.s|l[1].n");
         return switch (random.nextInt(depth == 0 ? 9 : 13)) {
-            case 0, 1 -> path(paths) + pick(" = |<>| < |<=| > | >= ") + literal(type);
+            case 0, 1 -> path(paths) + pick(" = |<>| < |<=| > | >= ") + addValuePlaceholder(type);
             case 2 ->
                     path(paths)
                             + " between "
-                            + literal(type)
+                            + addValuePlaceholder(type)
                             + " AND "
-                            + literal(errs(10) ? "S" : type);
-            case 3 -> path(paths + "|ss") + " IN (" + literal(type) + "," + literal("S|N|SS") + ")";
+                            + addValuePlaceholder(tryInjectMistake(10) ? "S" : type);
+            case 3 ->
+                    path(paths + "|ss")
+                            + " IN ("
+                            + addValuePlaceholder(type)
+                            + ","
+                            + addValuePlaceholder("S|N|SS")
+                            + ")";
             case 4 -> pick("attribute_exists(|attribute_not_exists (") + path(paths) + ")";
-            case 5 -> "begins_with(" + path("s|b") + ", " + literal(errs(5) ? "N|L" : "S|B") + ")";
-            case 6 -> "contains(" + path("s|b|ss|ns|bs|l") + ", " + literal(type) + ")";
-            case 7 -> "size(" + path("s|b|ss|l|m") + ")" + pick("=|<|>") + literal("N");
-            case 8 -> "attribute_type(" + path("n|ss") + ", " + literal("S|S|S|N") + ")";
+            case 5 ->
+                    "begins_with("
+                            + path("s|b")
+                            + ", "
+                            + addValuePlaceholder(tryInjectMistake(5) ? "N|L" : "S|B")
+                            + ")";
+            case 6 -> "contains(" + path("s|b|ss|ns|bs|l") + ", " + addValuePlaceholder(type) + ")";
+            case 7 -> "size(" + path("s|b|ss|l|m") + ")" + pick("=|<|>") + addValuePlaceholder("N");
+            case 8 ->
+                    "attribute_type(" + path("n|ss") + ", " + addValuePlaceholder("S|S|S|N") + ")";
             case 9 -> "NOT " + condition(0);
             case 10 -> "(" + condition(depth - 1) + " OR " + condition(0) + ")";
             default -> condition(depth - 1) + pick(" AND | or ") + condition(depth - 1);
@@ -178,8 +190,8 @@ final class RandomRequests {
     }
 
     private String assignment() {
-        if (errs(15)) {
-            return pick("id|g|g.a") + " = " + literal("N");
+        if (tryInjectMistake(15)) {
+            return pick("id|g|g.a") + " = " + addValuePlaceholder("N");
         }
         return switch (random.nextInt(5)) {
             case 0 ->
@@ -187,29 +199,44 @@ final class RandomRequests {
                             + " = "
                             + path("n|m.n")
                             + pick("+| - ")
-                            + literal(errs(9) ? "S" : "N");
-            case 1 -> "l = list_append(" + path("l") + ", " + literal(errs(9) ? "S" : "L") + ")";
+                            + addValuePlaceholder(tryInjectMistake(9) ? "S" : "N");
+            case 1 ->
+                    "l = list_append("
+                            + path("l")
+                            + ", "
+                            + addValuePlaceholder(tryInjectMistake(9) ? "S" : "L")
+                            + ")";
             // A map that is copied into itself crashes dynalite.
-            case 2 -> pick("x|y") + " = if_not_exists(" + path("x|y") + ", " + literal("N|M") + ")";
+            case 2 ->
+                    pick("x|y")
+                            + " = if_not_exists("
+                            + path("x|y")
+                            + ", "
+                            + addValuePlaceholder("N|M")
+                            + ")";
             case 3 -> pick("g = id|s = x|k = b");
-            default -> path("s|x|m.s|m|l[0]|l[9]") + "=" + literal("S|N|M|NS|BOOL");
+            default -> path("s|x|m.s|m|l[0]|l[9]") + "=" + addValuePlaceholder("S|N|M|NS|BOOL");
         };
     }
 
-    private String section(int kind) {
+    private String updateClause(int kind) {
         String type = pick("SS|NS|BS");
         return switch (kind) {
             case 0 -> "SET " + assignment() + (oneIn(3) ? ", " + assignment() : "");
             case 1 ->
                     "ADD "
                             + (oneIn(2)
-                                    ? path("n") + " " + literal(errs(9) ? "S|L" : "N")
-                                    : path(type.toLowerCase(Locale.ROOT)) + " " + literal(type));
+                                    ? path("n")
+                                            + " "
+                                            + addValuePlaceholder(tryInjectMistake(9) ? "S|L" : "N")
+                                    : path(type.toLowerCase(Locale.ROOT))
+                                            + " "
+                                            + addValuePlaceholder(type));
             case 2 ->
                     "delete "
                             + path(type.toLowerCase(Locale.ROOT))
                             + " "
-                            + literal(errs(9) ? "N|M" : type);
+                            + addValuePlaceholder(tryInjectMistake(9) ? "N|M" : type);
             default -> "REMOVE " + path("s|g|k|m.s|l[1].n");
         };
     }
@@ -217,7 +244,9 @@ final class RandomRequests {
     private ObjectNode comparison(String type, String operators) {
         String operator = pick(operators);
         int count =
-                errs(20) ? 3 : operator.endsWith("NULL") ? 0 : operator.equals("BETWEEN") ? 2 : 1;
+                tryInjectMistake(20)
+                        ? 3
+                        : operator.endsWith("NULL") ? 0 : operator.equals("BETWEEN") ? 2 : 1;
         return json(
                 "{ComparisonOperator:'$', AttributeValueList:$}",
                 operator,
@@ -235,7 +264,7 @@ final class RandomRequests {
         if (oneIn(2)) {
             return;
         }
-        if (isLegacy == errs(30)) {
+        if (isLegacy == tryInjectMistake(30)) {
             body.put(expression, condition(2));
         } else if (legacy.equals("Expected") && oneIn(3)) {
             body.set(
@@ -281,19 +310,19 @@ final class RandomRequests {
         } else {
             body.put(
                     "UpdateExpression",
-                    section(first)
+                    updateClause(first)
                             + (oneIn(2)
                                     ? " "
-                                            + section(
-                                                    errs(10)
+                                            + updateClause(
+                                                    tryInjectMistake(10)
                                                             ? first
                                                             : (first + random.nextInt(1, 4)) % 4)
                                     : ""));
         }
     }
 
-    private void addPage(boolean isQuery, boolean isLegacy) {
-        String index = errs(40) ? "absent" : pick("||global|local");
+    private void addQueryOrScanParameters(boolean isQuery, boolean isLegacy) {
+        String index = tryInjectMistake(40) ? "absent" : pick("||global|local");
         if (!index.isEmpty()) {
             body.put("IndexName", index);
         }
@@ -311,15 +340,15 @@ final class RandomRequests {
         }
         boolean isLocal = index.equals("local");
         String partition = index.equals("global") ? "g" : "id";
-        String sort = errs(30) ? "n" : isLocal ? "k" : "sk";
-        String type = errs(30) ? "S" : isLocal ? "B" : "N";
+        String sort = tryInjectMistake(30) ? "n" : isLocal ? "k" : "sk";
+        String type = tryInjectMistake(30) ? "S" : isLocal ? "B" : "N";
         if (isLegacy) {
             body.set(
                     "KeyConditions",
                     json(
                             "{$:$, $:$}",
                             partition,
-                            comparison("S", errs(20) ? "GT|NE" : "EQ"),
+                            comparison("S", tryInjectMistake(20) ? "GT|NE" : "EQ"),
                             sort,
                             comparison(type, "EQ|LT|LE|GT|GE|BETWEEN|BEGINS_WITH")));
         } else {
@@ -330,7 +359,8 @@ final class RandomRequests {
                             + " = :p"
                             + (oneIn(3)
                                     ? ""
-                                    : (errs(20) ? " OR " : " AND ") + sortCondition(sort, type)));
+                                    : (tryInjectMistake(20) ? " OR " : " AND ")
+                                            + sortCondition(sort, type)));
         }
         body.put("ScanIndexForward", oneIn(2)).put("ConsistentRead", oneIn(5));
         // The order of equal index keys is unspecified, and only the local index has such.
@@ -344,10 +374,15 @@ final class RandomRequests {
 
     private String sortCondition(String sort, String type) {
         return switch (random.nextInt(5)) {
-            case 0 -> sort + " BETWEEN " + literal(type) + " AND " + literal(type);
-            case 1 -> "begins_with(" + sort + ", " + literal(type) + ")";
-            case 2 -> "(" + literal(type) + pick("<|>=") + sort + ")";
-            default -> sort + pick("=|<|<=|>|>=|<>") + literal(type);
+            case 0 ->
+                    sort
+                            + " BETWEEN "
+                            + addValuePlaceholder(type)
+                            + " AND "
+                            + addValuePlaceholder(type);
+            case 1 -> "begins_with(" + sort + ", " + addValuePlaceholder(type) + ")";
+            case 2 -> "(" + addValuePlaceholder(type) + pick("<|>=") + sort + ")";
+            default -> sort + pick("=|<|<=|>|>=|<>") + addValuePlaceholder(type);
         };
     }
 
@@ -358,10 +393,10 @@ final class RandomRequests {
                                 + "|BatchGetItem|BatchWriteItem");
         boolean isLegacy = oneIn(4);
         if (oneIn(40)) {
-            return new Request("CreateTable", changedTable());
+            return new Request("CreateTable", mutatedTableDefinition());
         }
         switch (operation) {
-            case "Query", "Scan" -> addPage(operation.equals("Query"), isLegacy);
+            case "Query", "Scan" -> addQueryOrScanParameters(operation.equals("Query"), isLegacy);
             case "GetItem" -> {
                 body.put("ConsistentRead", oneIn(2)).set("Key", key());
                 if (oneIn(2)) {
@@ -390,7 +425,7 @@ final class RandomRequests {
             default -> addWrite(operation, isLegacy);
         }
         body.put("ReturnConsumedCapacity", pick("NONE|INDEXES"));
-        if (errs(20)) {
+        if (tryInjectMistake(20)) {
             body.setAll(
                     json(
                             pick(
@@ -407,7 +442,9 @@ final class RandomRequests {
         if (operation.equals("PutItem")) {
             body.set(
                     "Item",
-                    oneIn(8) ? key() : item().set(errs(20) ? "k" : "y", valueOrMistake("S|M")));
+                    oneIn(8)
+                            ? key()
+                            : item().set(tryInjectMistake(20) ? "k" : "y", valueOrMistake("S|M")));
         } else {
             body.set("Key", key());
         }
@@ -420,19 +457,19 @@ final class RandomRequests {
                 pick(isUpdate ? "NONE|ALL_OLD|ALL_NEW|UPDATED_OLD|UPDATED_NEW" : "NONE|ALL_OLD"));
     }
 
-    private ObjectNode changedTable() {
+    private ObjectNode mutatedTableDefinition() {
         ObjectNode table = table("t" + random.nextLong());
         String field =
                 pick(
                         "KeyType|AttributeType|ProjectionType|IndexName|BillingMode|AttributeName|KeySchema");
-        List<JsonNode> owners = table.findParents(field);
+        List<JsonNode> parents = table.findParents(field);
         String replacement =
                 switch (field) {
                     case "KeyType" -> pick("HASH|RANGE");
                     case "KeySchema" -> "";
                     default -> pick("|KEYS_ONLY|local|S");
                 };
-        ((ObjectNode) owners.get(random.nextInt(owners.size())))
+        ((ObjectNode) parents.get(random.nextInt(parents.size())))
                 .put(field, replacement.isEmpty() ? null : replacement);
         return table;
     }

@@ -28,11 +28,12 @@ public final class Requests {
     private Requests() {}
 
     public static ObjectNode json(String template, Object... arguments) {
-        Iterator<Object> next = List.of(arguments).iterator();
+        Iterator<Object> remainingArguments = List.of(arguments).iterator();
         String text =
                 Pattern.compile("\\$")
                         .matcher(template)
-                        .replaceAll(_ -> Matcher.quoteReplacement(next.next().toString()));
+                        .replaceAll(_ ->
+                                Matcher.quoteReplacement(remainingArguments.next().toString()));
         try {
             return (ObjectNode) LENIENT.readTree(text);
         } catch (IOException e) {
@@ -52,7 +53,7 @@ public final class Requests {
     /** The same with an index, named {@code by-ATTRIBUTE}. */
     public static ObjectNode table(String name, String attribute) {
         ObjectNode table = table(name);
-        table.withArrayProperty("AttributeDefinitions").add(definition(attribute, "S"));
+        table.withArrayProperty("AttributeDefinitions").add(attributeDefinition(attribute, "S"));
         table.putArray("GlobalSecondaryIndexes").add(index(attribute));
         return table;
     }
@@ -60,7 +61,7 @@ public final class Requests {
     /** A table with the sort key {@code sk}. */
     static ObjectNode sortedTable(String name, String type) {
         ObjectNode table = table(name);
-        table.withArrayProperty("AttributeDefinitions").add(definition("sk", type));
+        table.withArrayProperty("AttributeDefinitions").add(attributeDefinition("sk", type));
         table.withArrayProperty("KeySchema").add(json("{AttributeName:'sk', KeyType:'RANGE'}"));
         return table;
     }
@@ -70,11 +71,11 @@ public final class Requests {
                 "{TableName:'$', AttributeDefinitions:[$],"
                         + " GlobalSecondaryIndexUpdates:[{Create:$}]}",
                 table,
-                definition(attribute, "S"),
+                attributeDefinition(attribute, "S"),
                 index(attribute));
     }
 
-    static ObjectNode definition(String attribute, String type) {
+    static ObjectNode attributeDefinition(String attribute, String type) {
         return json("{AttributeName:'$', AttributeType:'$'}", attribute, type);
     }
 
@@ -95,13 +96,18 @@ public final class Requests {
             String operation,
             byte[] body,
             BiPredicate<Role, String> isAllowed,
-            Consumer<Runnable> auditStart) {
+            Consumer<Runnable> auditRecordWriter) {
         return new DynamoRequest(
-                "DynamoDB_20120810." + operation, body, "host:1", "ann", isAllowed, auditStart);
+                "DynamoDB_20120810." + operation,
+                body,
+                "host:1",
+                "ann",
+                isAllowed,
+                auditRecordWriter);
     }
 
     /** The name of a response's error, or an empty string. */
-    public static String error(JsonNode response) {
+    public static String errorName(JsonNode response) {
         return response.path("__type").asText().replaceFirst(".*#", "");
     }
 }

@@ -1,14 +1,14 @@
 package coterie.dynamodb;
 
-import static coterie.dynamodb.Requests.error;
+import static coterie.dynamodb.Requests.errorName;
 import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import coterie.dynamodb.IdealKeys.Access;
-import coterie.dynamodb.IdealKeys.Fate;
+import coterie.dynamodb.ScriptedStrongKeys.Access;
+import coterie.dynamodb.ScriptedStrongKeys.Behavior;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
@@ -29,22 +29,22 @@ import org.junit.jupiter.api.Test;
  * rule.
  */
 class StoreRulesTest {
-    private static final String UNKNOWN = "InternalServerError";
+    private static final String UNKNOWN_OUTCOME_ERROR = "InternalServerError";
     private static final long ELEVEN_MINUTES = 660_000;
 
-    private final IdealCluster cluster = new IdealCluster();
-    private final IdealKeys keys = cluster.keys;
+    private final FakeDynamoCluster cluster = new FakeDynamoCluster();
+    private final ScriptedStrongKeys keys = cluster.keys;
     private final VirtualTime time = cluster.time;
 
     StoreRulesTest() {
-        cluster.ok("CreateTable", Requests.table("tbl", "g"));
+        cluster.callSuccessfully("CreateTable", Requests.table("tbl", "g"));
     }
 
-    private static ObjectNode table() {
+    private static ObjectNode tableRequest() {
         return json("{TableName:'tbl'}");
     }
 
-    private static ObjectNode key(String id) {
+    private static ObjectNode keyRequest(String id) {
         return json("{TableName:'tbl', Key:{id:{S:'$'}}}", id);
     }
 
@@ -52,7 +52,7 @@ class StoreRulesTest {
         return json("{TableName:'tbl', Item:{id:{S:'$'}, g:{S:'$'}, h:{S:'$'}}}", id, group, group);
     }
 
-    private ObjectNode expiring(String id, long seconds) {
+    private ObjectNode expiringPut(String id, long seconds) {
         ObjectNode put = put(id, "a");
         put.withObjectProperty("Item")
                 .set("t", json("{N:'$'}", time.wallMillis() / 1_000 + seconds));
@@ -60,7 +60,8 @@ class StoreRulesTest {
     }
 
     private static ObjectNode increment(String id) {
-        return key(id).setAll(
+        return keyRequest(id)
+                .setAll(
                         json(
                                 "{UpdateExpression:'ADD n :n', ExpressionAttributeValues:{':n':{N:'1'}}}"));
     }
@@ -73,36 +74,37 @@ class StoreRulesTest {
         return json(
                 "{TransactItems:[{Update:$}, {ConditionCheck:$}]}",
                 increment("k"),
-                onlyIf(key("stop"), "attribute_not_exists(id)"));
+                onlyIf(keyRequest("stop"), "attribute_not_exists(id)"));
     }
 
-    private int counter() {
-        return cluster.ok("GetItem", key("k")).at("/Item/n/N").asInt();
+    private int readCounter() {
+        return cluster.callSuccessfully("GetItem", keyRequest("k")).at("/Item/n/N").asInt();
     }
 
-    private List<JsonNode> indexed(String attribute) {
-        return cluster.items("Scan", table().put("IndexName", "by-" + attribute));
+    private List<JsonNode> scanIndex(String attribute) {
+        return cluster.readAllPages("Scan", tableRequest().put("IndexName", "by-" + attribute));
     }
 
-    private void assertIndexed(String attribute) {
-        assertThat(keys.hasRunScripts()).isTrue();
-        assertThat(indexed(attribute))
-                .containsExactlyInAnyOrderElementsOf(cluster.items("Scan", table()));
+    private void assertIndexMatchesTable(String attribute) {
+        assertThat(keys.areAllScriptsConsumed()).isTrue();
+        assertThat(scanIndex(attribute))
+                .containsExactlyInAnyOrderElementsOf(cluster.readAllPages("Scan", tableRequest()));
     }
 
     private void setTimeToLive(boolean isEnabled) {
-        cluster.ok(
+        cluster.callSuccessfully(
                 "UpdateTimeToLive",
-                table().set(
+                tableRequest()
+                        .set(
                                 "TimeToLiveSpecification",
                                 json("{AttributeName:'t', Enabled:$}", isEnabled)));
-        time.pass(20_000);
+        time.advanceMillis(20_000);
     }
 
     /** Fills the caches of both loops of a node. */
-    private void touchTable(int node) {
+    private void warmTableCaches(int node) {
         for (int loop = 0; loop < 2; loop++) {
-            assertThat(cluster.start(node, "GetItem", key("k")).get()).isNotNull();
+            assertThat(cluster.sendAsync(node, "GetItem", keyRequest("k")).get()).isNotNull();
         }
     }
 
@@ -112,9 +114,9 @@ class StoreRulesTest {
         for (int client = 0; client < 64; client++) {
             incrementUntil(client % 3, 6_000 * VirtualTime.MILLI, errors);
         }
-        time.pass(12_000);
-        assertThat(errors).containsOnly("").hasSize(counter());
-        assertThat(keys.count(Access.WRITE_ITEM)).isLessThan(errors.size() / 4);
+        time.advanceMillis(12_000);
+        assertThat(errors).containsOnly("").hasSize(readCounter());
+        assertThat(keys.accessCount(Access.WRITE_ITEM)).isLessThan(errors.size() / 4);
     }
 
     private void incrementUntil(int node, long endNanos, List<String> errors) {
@@ -123,7 +125,7 @@ class StoreRulesTest {
                 "UpdateItem",
                 DynamoJson.bytes(increment("k")),
                 response -> {
-                    errors.add(error(response));
+                    errors.add(errorName(response));
                     if (time.nanos() < endNanos) {
                         incrementUntil(node, endNanos, errors);
                     }
@@ -131,50 +133,51 @@ class StoreRulesTest {
     }
 
     @Test
-    void aWriteIsNotJudgedByAReadThatBeganBeforeIt() {
-        keys.next(Access.READ_ITEM, Fate.SLOW_RESPONSE, 500);
-        var _ = cluster.start(0, "UpdateItem", onlyIf(increment("k"), "attribute_exists(id)"));
-        time.pass(50);
-        cluster.ok(1, "PutItem", put("k", "a"));
-        cluster.ok("UpdateItem", onlyIf(increment("k"), "attribute_exists(id)"));
+    void conditionIsNotEvaluatedOnAnEarlierRead() {
+        keys.scriptNext(Access.READ_ITEM, Behavior.SLOW_RESPONSE, 500);
+        var _ = cluster.sendAsync(0, "UpdateItem", onlyIf(increment("k"), "attribute_exists(id)"));
+        time.advanceMillis(50);
+        cluster.callSuccessfully(1, "PutItem", put("k", "a"));
+        cluster.callSuccessfully("UpdateItem", onlyIf(increment("k"), "attribute_exists(id)"));
     }
 
     @Test
     void aConditionDoesNotFailOnAStateThatIsNeverStored() {
-        keys.next(Access.WRITE_ITEM, Fate.LOST);
-        keys.next(Access.READ_ITEM, Fate.SLOW_RESPONSE, 500);
-        var _ = cluster.start(0, "UpdateItem", onlyIf(increment("k"), "attribute_exists(id)"));
-        time.pass(50);
-        var _ = cluster.start(0, "PutItem", put("k", "a"));
-        time.pass(50);
+        keys.scriptNext(Access.WRITE_ITEM, Behavior.REQUEST_LOST);
+        keys.scriptNext(Access.READ_ITEM, Behavior.SLOW_RESPONSE, 500);
+        var _ = cluster.sendAsync(0, "UpdateItem", onlyIf(increment("k"), "attribute_exists(id)"));
+        time.advanceMillis(50);
+        var _ = cluster.sendAsync(0, "PutItem", put("k", "a"));
+        time.advanceMillis(50);
         assertThat(
-                        error(
+                        errorName(
                                 cluster.call(
                                         "PutItem",
                                         onlyIf(put("k", "b"), "attribute_not_exists(id)"))))
-                .isEqualTo(UNKNOWN);
+                .isEqualTo(UNKNOWN_OUTCOME_ERROR);
     }
 
     @Test
     void anUnknownOutcomeIsNotRetried() {
-        keys.next(Access.WRITE_ITEM, Fate.UNCONFIRMED);
-        String error = error(cluster.call("UpdateItem", increment("k")));
-        assertThat(counter()).isEqualTo(1);
-        assertThat(error).isEqualTo(UNKNOWN);
+        keys.scriptNext(Access.WRITE_ITEM, Behavior.RESPONSE_LOST);
+        String error = errorName(cluster.call("UpdateItem", increment("k")));
+        assertThat(readCounter()).isEqualTo(1);
+        assertThat(error).isEqualTo(UNKNOWN_OUTCOME_ERROR);
     }
 
     @Test
     void theLimitCountsItemsBeforeTheFilter() {
-        Stream.of("a", "b", "c").forEach(id -> cluster.ok("PutItem", put(id, "a")));
+        Stream.of("a", "b", "c").forEach(id -> cluster.callSuccessfully("PutItem", put(id, "a")));
         ObjectNode page =
-                cluster.ok("Scan", table().put("Limit", 2).put("FilterExpression", "g <> h"));
+                cluster.callSuccessfully(
+                        "Scan", tableRequest().put("Limit", 2).put("FilterExpression", "g <> h"));
         assertThat(page.remove("LastEvaluatedKey")).isNotNull();
         assertThat(page).isEqualTo(json("{Count:0, ScannedCount:2, Items:[]}"));
     }
 
     @Test
     void queriesReturnLongSortKeysInOrder() {
-        cluster.ok("CreateTable", Requests.sortedTable("sorted", "S"));
+        cluster.callSuccessfully("CreateTable", Requests.sortedTable("sorted", "S"));
         Gen<String> sortKeys =
                 random ->
                         "a".repeat(List.of(1, 347, 349, 351, 1_000).get(random.nextInt(5)))
@@ -185,7 +188,7 @@ class StoreRulesTest {
                 sortKeys,
                 key -> {
                     stored.add(key);
-                    cluster.ok(
+                    cluster.callSuccessfully(
                             "PutItem",
                             json(
                                     "{TableName:'sorted', Item:{id:{S:'p'}, sk:{S:$}}}",
@@ -209,7 +212,7 @@ class StoreRulesTest {
                 25,
                 sortKeys,
                 bound ->
-                        operators.forEach((operator, holds) -> {
+                        operators.forEach((operator, predicate) -> {
                             ObjectNode query =
                                     json(
                                             "{TableName:'sorted', Limit:7,"
@@ -219,7 +222,9 @@ class StoreRulesTest {
                                             operator,
                                             TextNode.valueOf(bound));
                             List<String> expected =
-                                    stored.stream().filter(key -> holds.test(key, bound)).toList();
+                                    stored.stream()
+                                            .filter(key -> predicate.test(key, bound))
+                                            .toList();
                             assertThat(sortKeysOf(query)).isEqualTo(expected);
                             assertThat(sortKeysOf(query.put("ScanIndexForward", false)))
                                     .isEqualTo(expected.reversed());
@@ -227,23 +232,24 @@ class StoreRulesTest {
     }
 
     private List<String> sortKeysOf(ObjectNode query) {
-        return cluster.items("Query", query).stream()
+        return cluster.readAllPages("Query", query).stream()
                 .map(item -> item.at("/sk/S").asText())
                 .toList();
     }
 
     @Test
     void segmentsReturnEachItemOnce() {
-        IntStream.range(0, 60).forEach(i -> cluster.ok("PutItem", put("k" + i, "a")));
+        IntStream.range(0, 60).forEach(i -> cluster.callSuccessfully("PutItem", put("k" + i, "a")));
         for (int total : List.of(1, 3, 16, 37)) {
             assertThat(
                             IntStream.range(0, total)
                                     .boxed()
                                     .flatMap(segment ->
                                             cluster
-                                                    .items(
+                                                    .readAllPages(
                                                             "Scan",
-                                                            table().put("Limit", 13)
+                                                            tableRequest()
+                                                                    .put("Limit", 13)
                                                                     .put("Segment", segment)
                                                                     .put("TotalSegments", total))
                                                     .stream()))
@@ -254,141 +260,143 @@ class StoreRulesTest {
 
     @Test
     void anIndexMatchesItsTableWhicheverWriteFails() {
-        for (Access access : List.of(Access.WRITE_ENTRY, Access.WRITE_ITEM, Access.DELETE)) {
-            for (Fate fate : List.of(Fate.LOST, Fate.UNCONFIRMED, Fate.OVERLOADED)) {
-                cluster.ok("PutItem", put(access + " " + fate, "a"));
-                keys.next(access, fate);
-                cluster.call("PutItem", put(access + " " + fate, "b"));
-                time.pass(100);
-                assertIndexed("g");
+        for (Access access : List.of(Access.WRITE_INDEX_ENTRY, Access.WRITE_ITEM, Access.DELETE)) {
+            for (Behavior behavior :
+                    List.of(Behavior.REQUEST_LOST, Behavior.RESPONSE_LOST, Behavior.OVERLOADED)) {
+                cluster.callSuccessfully("PutItem", put(access + " " + behavior, "a"));
+                keys.scriptNext(access, behavior);
+                cluster.call("PutItem", put(access + " " + behavior, "b"));
+                time.advanceMillis(100);
+                assertIndexMatchesTable("g");
             }
         }
-        time.pass(ELEVEN_MINUTES);
-        assertThat(keys.size())
+        time.advanceMillis(ELEVEN_MINUTES);
+        assertThat(keys.liveKeyCount())
                 .as("a description, and an entry for each item")
                 .isEqualTo(1 + 2 * 9);
     }
 
     @Test
     void aLateRemovalDoesNotHitANewEntry() {
-        cluster.ok("PutItem", put("k", "a"));
-        keys.next(Access.DELETE, Fate.SLOW_REQUEST, 1_000);
-        cluster.ok("PutItem", put("k", "b"));
-        cluster.ok("PutItem", put("k", "a"));
-        assertIndexed("g");
-        time.pass(2_000);
-        assertIndexed("g");
+        cluster.callSuccessfully("PutItem", put("k", "a"));
+        keys.scriptNext(Access.DELETE, Behavior.SLOW_REQUEST, 1_000);
+        cluster.callSuccessfully("PutItem", put("k", "b"));
+        cluster.callSuccessfully("PutItem", put("k", "a"));
+        assertIndexMatchesTable("g");
+        time.advanceMillis(2_000);
+        assertIndexMatchesTable("g");
     }
 
     @Test
     void theCollectorSparesTheEntryOfASlowWrite() {
-        keys.next(Access.WRITE_ITEM, Fate.SLOW_REQUEST, 3_000);
-        collectDuringWrite();
+        keys.scriptNext(Access.WRITE_ITEM, Behavior.SLOW_REQUEST, 3_000);
+        assertIndexSurvivesCleanupDuringWrite();
     }
 
     @Test
-    void theCollectorEndsAWriteThatAMinorityHolds() {
-        keys.next(Access.WRITE_ITEM, Fate.ON_MINORITY);
-        collectDuringWrite();
+    void minorityWriteCannotApplyAfterIndexCleanup() {
+        keys.scriptNext(Access.WRITE_ITEM, Behavior.STORED_ON_MINORITY);
+        assertIndexSurvivesCleanupDuringWrite();
     }
 
     @Test
-    void aWriterThatHasSleptWritesNothing() {
-        keys.next(Access.WRITE_ENTRY, Fate.SLOW_RESPONSE, ELEVEN_MINUTES);
-        collectDuringWrite();
+    void stalledWriterDoesNotWriteAfterIndexCleanup() {
+        keys.scriptNext(Access.WRITE_INDEX_ENTRY, Behavior.SLOW_RESPONSE, ELEVEN_MINUTES);
+        assertIndexSurvivesCleanupDuringWrite();
     }
 
     @Test
     void entriesBeyondTheCollectorsLimitWaitForTheNextRead() {
         // Each of the two loops has half of the node's limit.
         for (int i = 0; i < 5_007; i++) {
-            keys.next(Access.WRITE_ITEM, Fate.LOST);
+            keys.scriptNext(Access.WRITE_ITEM, Behavior.REQUEST_LOST);
             cluster.call("PutItem", put("k", "a"));
         }
-        for (int left : List.of(7, 0)) {
-            assertThat(indexed("g")).isEmpty();
-            time.pass(ELEVEN_MINUTES);
-            assertThat(keys.size()).isEqualTo(1 + left);
+        for (int remaining : List.of(7, 0)) {
+            assertThat(scanIndex("g")).isEmpty();
+            time.advanceMillis(ELEVEN_MINUTES);
+            assertThat(keys.liveKeyCount()).isEqualTo(1 + remaining);
         }
     }
 
-    private void collectDuringWrite() {
-        var _ = cluster.start(1, "PutItem", put("k", "a"));
-        time.pass(100);
-        assertThat(indexed("g")).isEmpty();
-        time.pass(ELEVEN_MINUTES);
-        keys.surface();
-        assertIndexed("g");
+    private void assertIndexSurvivesCleanupDuringWrite() {
+        var _ = cluster.sendAsync(1, "PutItem", put("k", "a"));
+        time.advanceMillis(100);
+        assertThat(scanIndex("g")).isEmpty();
+        time.advanceMillis(ELEVEN_MINUTES);
+        keys.applyMinorityWrites();
+        assertIndexMatchesTable("g");
     }
 
     @Test
     void aQueryFindsAnItemWhoseExpiryChangesMeanwhile() {
         setTimeToLive(true);
-        cluster.ok("PutItem", expiring("k", 100));
-        keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 1_000);
+        cluster.callSuccessfully("PutItem", expiringPut("k", 100));
+        keys.scriptNext(Access.RANGE, Behavior.SLOW_RESPONSE, 1_000);
         Supplier<ObjectNode> query =
-                cluster.start(
+                cluster.sendAsync(
                         1,
                         "Query",
-                        table().<ObjectNode>setAll(
+                        tableRequest()
+                                .<ObjectNode>setAll(
                                         json(
                                                 "{IndexName:'by-g', KeyConditionExpression:'g = :g',"
                                                         + " ExpressionAttributeValues:{':g':{S:'a'}}}")));
-        time.pass(100);
-        cluster.ok("PutItem", expiring("k", 200));
+        time.advanceMillis(100);
+        cluster.callSuccessfully("PutItem", expiringPut("k", 200));
         assertThat(query.get().path("Items")).hasSize(1);
-        time.pass(10_000);
-        assertThat(keys.size()).isEqualTo(3);
+        time.advanceMillis(10_000);
+        assertThat(keys.liveKeyCount()).isEqualTo(3);
     }
 
     @Test
     void entriesLiveAsLongAsTheirItems() {
-        cluster.ok("PutItem", expiring("older than the setting", 100));
-        cluster.ok("PutItem", expiring("six years ago", -6L * 365 * 86_400));
-        cluster.ok("PutItem", expiring("milliseconds", time.wallMillis()));
+        cluster.callSuccessfully("PutItem", expiringPut("older than the setting", 100));
+        cluster.callSuccessfully("PutItem", expiringPut("six years ago", -6L * 365 * 86_400));
+        cluster.callSuccessfully("PutItem", expiringPut("milliseconds", time.wallMillis()));
         setTimeToLive(true);
-        cluster.ok("PutItem", expiring("extended", 10));
-        cluster.ok("PutItem", expiring("extended", 300));
-        time.pass(200_000);
-        assertIndexed("g");
+        cluster.callSuccessfully("PutItem", expiringPut("extended", 10));
+        cluster.callSuccessfully("PutItem", expiringPut("extended", 300));
+        time.advanceMillis(200_000);
+        assertIndexMatchesTable("g");
         setTimeToLive(false);
-        time.pass(ELEVEN_MINUTES);
-        assertThat(indexed("g"))
+        time.advanceMillis(ELEVEN_MINUTES);
+        assertThat(scanIndex("g"))
                 .map(item -> item.at("/id/S").asText())
                 .containsExactlyInAnyOrder("six years ago", "milliseconds", "extended");
     }
 
     @Test
     void aTransactionHoldsTheItemsThatItOnlyChecks() {
-        keys.next(Access.TRANSACT, Fate.SLOW_REQUEST, 500);
-        Supplier<ObjectNode> response = cluster.start(1, "TransactWriteItems", transaction());
-        time.pass(100);
-        cluster.ok("PutItem", put("stop", "a"));
-        assertThat(counter()).isZero();
+        keys.scriptNext(Access.TRANSACT, Behavior.SLOW_REQUEST, 500);
+        Supplier<ObjectNode> response = cluster.sendAsync(1, "TransactWriteItems", transaction());
+        time.advanceMillis(100);
+        cluster.callSuccessfully("PutItem", put("stop", "a"));
+        assertThat(readCounter()).isZero();
         assertThat(response.get().findValuesAsText("Code"))
                 .containsExactly("None", "ConditionalCheckFailed");
     }
 
     @Test
     void aTransactionThatRunsOutOfTimeNamesTheContendedItem() {
-        keys.next(Access.TRANSACT, Fate.SLOW_REQUEST, 3_000);
-        Supplier<ObjectNode> response = cluster.start(1, "TransactWriteItems", transaction());
-        time.pass(100);
-        cluster.ok("UpdateItem", increment("k"));
+        keys.scriptNext(Access.TRANSACT, Behavior.SLOW_REQUEST, 3_000);
+        Supplier<ObjectNode> response = cluster.sendAsync(1, "TransactWriteItems", transaction());
+        time.advanceMillis(100);
+        cluster.callSuccessfully("UpdateItem", increment("k"));
         assertThat(response.get().findValuesAsText("Code"))
                 .containsExactly("TransactionConflict", "None");
     }
 
     @Test
     void theReasonsOfACancellationWereTrueAtOneInstant() {
-        cluster.ok("PutItem", put("stop", "a"));
+        cluster.callSuccessfully("PutItem", put("stop", "a"));
         ObjectNode request = transaction();
         onlyIf(request.withObject("/TransactItems/0/Update"), "attribute_not_exists(id)");
-        keys.next(Access.READ_ITEM, Fate.SLOW_REQUEST, 500);
-        Supplier<ObjectNode> response = cluster.start(1, "TransactWriteItems", request);
-        time.pass(100);
-        cluster.ok("DeleteItem", key("stop"));
-        cluster.ok("PutItem", put("k", "a"));
+        keys.scriptNext(Access.READ_ITEM, Behavior.SLOW_REQUEST, 500);
+        Supplier<ObjectNode> response = cluster.sendAsync(1, "TransactWriteItems", request);
+        time.advanceMillis(100);
+        cluster.callSuccessfully("DeleteItem", keyRequest("stop"));
+        cluster.callSuccessfully("PutItem", put("k", "a"));
         assertThat(response.get().findValuesAsText("Code"))
                 .containsExactlyInAnyOrder("None", "ConditionalCheckFailed");
     }
@@ -396,147 +404,156 @@ class StoreRulesTest {
     @Test
     void transactionsOnOneItemSeldomConflictWithinANode() {
         List<Supplier<ObjectNode>> responses =
-                Stream.generate(() -> cluster.start(0, "TransactWriteItems", transaction()))
+                Stream.generate(() -> cluster.sendAsync(0, "TransactWriteItems", transaction()))
                         .limit(50)
                         .toList();
         assertThat(responses).allMatch(response -> response.get().isEmpty());
-        assertThat(counter()).isEqualTo(50);
-        assertThat(keys.count(Access.TRANSACT)).isLessThan(75);
+        assertThat(readCounter()).isEqualTo(50);
+        assertThat(keys.accessCount(Access.TRANSACT)).isLessThan(75);
     }
 
     @Test
     void anUnconfirmedTransactionAppliesOnce() {
-        keys.next(Access.TRANSACT, Fate.UNCONFIRMED);
-        cluster.ok("TransactWriteItems", transaction());
-        assertThat(counter()).isEqualTo(1);
+        keys.scriptNext(Access.TRANSACT, Behavior.RESPONSE_LOST);
+        cluster.callSuccessfully("TransactWriteItems", transaction());
+        assertThat(readCounter()).isEqualTo(1);
     }
 
     @Test
     void aTokenMakesATransactionApplyExactlyOnceForTenMinutes() {
         ObjectNode request = transaction().put("ClientRequestToken", "t");
-        keys.next(Access.TRANSACT, Fate.OVERLOADED);
-        assertThat(error(cluster.call("TransactWriteItems", request)))
+        keys.scriptNext(Access.TRANSACT, Behavior.OVERLOADED);
+        assertThat(errorName(cluster.call("TransactWriteItems", request)))
                 .isEqualTo("ThrottlingException");
-        Supplier<ObjectNode> concurrent = cluster.start(1, "TransactWriteItems", request);
-        cluster.ok(2, "TransactWriteItems", request);
+        Supplier<ObjectNode> concurrent = cluster.sendAsync(1, "TransactWriteItems", request);
+        cluster.callSuccessfully(2, "TransactWriteItems", request);
         assertThat(concurrent.get()).isEmpty();
-        time.pass(599_000);
-        cluster.ok("TransactWriteItems", request);
-        assertThat(counter()).isEqualTo(1);
-        time.pass(10_000);
-        cluster.ok("TransactWriteItems", request);
-        assertThat(counter()).isEqualTo(2);
+        time.advanceMillis(599_000);
+        cluster.callSuccessfully("TransactWriteItems", request);
+        assertThat(readCounter()).isEqualTo(1);
+        time.advanceMillis(10_000);
+        cluster.callSuccessfully("TransactWriteItems", request);
+        assertThat(readCounter()).isEqualTo(2);
     }
 
     @Test
     void aNewIndexHasTheWritesOfNodesWithTheOldDescription() {
-        touchTable(2);
-        cluster.ok("UpdateTable", Requests.addIndex("tbl", "h"));
-        keys.next(Access.WRITE_ITEM, Fate.SLOW_REQUEST, 4_500);
-        cluster.ok(2, "PutItem", put("slow", "a"));
-        time.pass(20_000);
-        cluster.ok(2, "PutItem", put("later", "a"));
-        assertIndexed("h");
+        warmTableCaches(2);
+        cluster.callSuccessfully("UpdateTable", Requests.addIndex("tbl", "h"));
+        keys.scriptNext(Access.WRITE_ITEM, Behavior.SLOW_REQUEST, 4_500);
+        cluster.callSuccessfully(2, "PutItem", put("slow", "a"));
+        time.advanceMillis(20_000);
+        cluster.callSuccessfully(2, "PutItem", put("later", "a"));
+        assertIndexMatchesTable("h");
     }
 
     @Test
     void aBackfillKeepsAConcurrentWrite() {
-        cluster.jobRunners = 1;
-        cluster.ok("PutItem", put("k", "a"));
-        cluster.ok("UpdateTable", Requests.addIndex("tbl", "h"));
-        keys.next(Access.READ_ITEM, Fate.SLOW_REQUEST, 1_000);
-        cluster.await(keys::hasRunScripts);
-        cluster.ok(2, "UpdateItem", increment("k"));
-        time.pass(5_000);
-        assertThat(counter()).isEqualTo(1);
-        assertIndexed("h");
+        cluster.jobRunnerCount = 1;
+        cluster.callSuccessfully("PutItem", put("k", "a"));
+        cluster.callSuccessfully("UpdateTable", Requests.addIndex("tbl", "h"));
+        keys.scriptNext(Access.READ_ITEM, Behavior.SLOW_REQUEST, 1_000);
+        cluster.await(keys::areAllScriptsConsumed);
+        cluster.callSuccessfully(2, "UpdateItem", increment("k"));
+        time.advanceMillis(5_000);
+        assertThat(readCounter()).isEqualTo(1);
+        assertIndexMatchesTable("h");
     }
 
     @Test
     void aFurtherIndexRestartsTheBackfill() {
-        IntStream.range(0, 1_000).forEach(i -> cluster.ok("PutItem", put("k" + i, "a")));
-        cluster.ok("UpdateTable", Requests.addIndex("tbl", "h"));
-        cluster.await(() -> keys.count(Access.WRITE_ITEM) > 1_900);
-        cluster.ok("UpdateTable", Requests.addIndex("tbl", "id"));
-        assertThat(cluster.ok("DescribeTable", table()).findValuesAsText("IndexStatus"))
+        IntStream.range(0, 1_000)
+                .forEach(i -> cluster.callSuccessfully("PutItem", put("k" + i, "a")));
+        cluster.callSuccessfully("UpdateTable", Requests.addIndex("tbl", "h"));
+        cluster.await(() -> keys.accessCount(Access.WRITE_ITEM) > 1_900);
+        cluster.callSuccessfully("UpdateTable", Requests.addIndex("tbl", "id"));
+        assertThat(
+                        cluster.callSuccessfully("DescribeTable", tableRequest())
+                                .findValuesAsText("IndexStatus"))
                 .containsExactly("ACTIVE", "CREATING", "CREATING");
         cluster.crash(1);
-        time.pass(30_000);
-        assertThat(indexed("h")).hasSize(1_000);
-        assertThat(indexed("id")).hasSize(1_000);
+        time.advanceMillis(30_000);
+        assertThat(scanIndex("h")).hasSize(1_000);
+        assertThat(scanIndex("id")).hasSize(1_000);
     }
 
     @Test
     void aTableThatIsCreatedAgainIsEmptyAndUsableAtOnce() {
-        cluster.ok("PutItem", put("old", "a"));
-        touchTable(2);
-        var _ = cluster.start(1, "DeleteTable", table());
+        cluster.callSuccessfully("PutItem", put("old", "a"));
+        warmTableCaches(2);
+        var _ = cluster.sendAsync(1, "DeleteTable", tableRequest());
         for (int i = 0;
                 i < 1_000
-                        && !error(cluster.call("CreateTable", Requests.table("tbl", "g")))
+                        && !errorName(cluster.call("CreateTable", Requests.table("tbl", "g")))
                                 .isEmpty();
                 i++) {
-            touchTable(2);
+            warmTableCaches(2);
         }
-        cluster.ok(2, "PutItem", put("new", "a"));
-        assertThat(cluster.items("Scan", table())).containsExactly(put("new", "a").get("Item"));
-        time.pass(20_000);
-        assertThat(keys.size()).isEqualTo(3);
+        cluster.callSuccessfully(2, "PutItem", put("new", "a"));
+        assertThat(cluster.readAllPages("Scan", tableRequest()))
+                .containsExactly(put("new", "a").get("Item"));
+        time.advanceMillis(20_000);
+        assertThat(keys.liveKeyCount()).isEqualTo(3);
     }
 
     @Test
     void aDeletionFinishesWithoutTheNodeThatBeganIt() {
-        cluster.ok("PutItem", put("k", "a"));
-        var _ = cluster.start(2, "DeleteTable", table());
-        time.pass(100);
+        cluster.callSuccessfully("PutItem", put("k", "a"));
+        var _ = cluster.sendAsync(2, "DeleteTable", tableRequest());
+        time.advanceMillis(100);
         cluster.crash(2);
-        time.pass(20_000);
-        assertThat(keys.size()).isZero();
+        time.advanceMillis(20_000);
+        assertThat(keys.liveKeyCount()).isZero();
     }
 
     @Test
     void theNameIsFreeWhenDeleteTableReturns() {
-        Supplier<ObjectNode> deletion = cluster.start(1, "DeleteTable", table());
-        time.pass(100);
+        Supplier<ObjectNode> deletion = cluster.sendAsync(1, "DeleteTable", tableRequest());
+        time.advanceMillis(100);
         assertThat(cluster.call("UpdateTable", Requests.addIndex("tbl", "h")).toString())
                 .contains("ResourceInUseException", "being deleted");
-        assertThat(error(deletion.get())).isEmpty();
-        cluster.ok(2, "CreateTable", Requests.table("tbl"));
+        assertThat(errorName(deletion.get())).isEmpty();
+        cluster.callSuccessfully(2, "CreateTable", Requests.table("tbl"));
     }
 
     @Test
-    void aSlowPageIsFilledOrFails() {
-        IntStream.range(0, 60).forEach(i -> cluster.ok("PutItem", put("k" + i, "a")));
+    void slowScanReturnsAFullPageOrFails() {
+        IntStream.range(0, 60).forEach(i -> cluster.callSuccessfully("PutItem", put("k" + i, "a")));
         for (ObjectNode scan :
-                List.of(table(), table().put("Limit", 60), table().put("IndexName", "by-g"))) {
-            keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 3_000);
-            assertThat(cluster.ok("Scan", scan).path("Count").asInt()).isEqualTo(60);
-            keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 5_000);
-            assertThat(cluster.call("Scan", scan).toString()).contains(UNKNOWN, "lower Limit");
+                List.of(
+                        tableRequest(),
+                        tableRequest().put("Limit", 60),
+                        tableRequest().put("IndexName", "by-g"))) {
+            keys.scriptNext(Access.RANGE, Behavior.SLOW_RESPONSE, 3_000);
+            assertThat(cluster.callSuccessfully("Scan", scan).path("Count").asInt()).isEqualTo(60);
+            keys.scriptNext(Access.RANGE, Behavior.SLOW_RESPONSE, 5_000);
+            assertThat(cluster.call("Scan", scan).toString())
+                    .contains(UNKNOWN_OUTCOME_ERROR, "lower Limit");
         }
     }
 
     @Test
-    void onlyALongPageWithoutALimitEndsEarly() {
-        IntStream.range(0, 1_100).forEach(i -> cluster.ok("PutItem", put("k" + i, "a")));
-        ObjectNode scan = table().put("IndexName", "by-g");
-        keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 3_000);
-        ObjectNode page = cluster.ok("Scan", scan);
+    void slowScanEndsPageEarlyOnlyWithoutLimitAndAfter1000Items() {
+        IntStream.range(0, 1_100)
+                .forEach(i -> cluster.callSuccessfully("PutItem", put("k" + i, "a")));
+        ObjectNode scan = tableRequest().put("IndexName", "by-g");
+        keys.scriptNext(Access.RANGE, Behavior.SLOW_RESPONSE, 3_000);
+        ObjectNode page = cluster.callSuccessfully("Scan", scan);
         assertThat(page.path("Count").asInt()).isBetween(1_000, 1_099);
         assertThat(page.has("LastEvaluatedKey")).isTrue();
-        keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 3_000);
-        assertThat(cluster.ok("Scan", scan.put("Limit", 1_100)).path("Count").asInt())
+        keys.scriptNext(Access.RANGE, Behavior.SLOW_RESPONSE, 3_000);
+        assertThat(cluster.callSuccessfully("Scan", scan.put("Limit", 1_100)).path("Count").asInt())
                 .isEqualTo(1_100);
     }
 
     @Test
     void aDeletionWaitsForItsAuditRecord() {
         List<Runnable> waiting = new ArrayList<>();
-        cluster.auditStart = waiting::add;
-        Supplier<ObjectNode> deletion = cluster.start(1, "DeleteTable", table());
-        time.pass(500);
-        cluster.ok("PutItem", put("k", "a"));
+        cluster.auditRecordWriter = waiting::add;
+        Supplier<ObjectNode> deletion = cluster.sendAsync(1, "DeleteTable", tableRequest());
+        time.advanceMillis(500);
+        cluster.callSuccessfully("PutItem", put("k", "a"));
         waiting.getFirst().run();
-        assertThat(error(deletion.get())).isEmpty();
+        assertThat(errorName(deletion.get())).isEmpty();
     }
 }

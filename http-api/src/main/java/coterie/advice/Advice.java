@@ -26,9 +26,9 @@ public record Advice(
     static final int MIN_SAMPLES = 100;
 
     /** A sampled share of fewer writes is chance. */
-    private static final int MIN_CHECKS = 30;
+    private static final int MIN_COMPARISON_SAMPLES = 30;
 
-    private static final int DRAWS = 5_000;
+    private static final int TRIALS = 5_000;
     private static final double P99 = 0.99;
     private static final double PERCENT = 100;
 
@@ -54,100 +54,114 @@ public record Advice(
             double stalePercent,
             double readP99Millis,
             double writeP99Millis,
-            @Nullable Check check) {}
+            @Nullable StalenessComparison check) {}
 
     /**
      * The predicted and the observed percentage of stale reads immediately after the
      * acknowledgement.
      */
-    public record Check(double predictedPercent, double sampledPercent, int samples) {}
+    public record StalenessComparison(
+            double predictedPercent, double sampledPercent, int samples) {}
 
     /** The same samples give the same advice. */
-    public static Advice of(Goal wish, List<WriteSample> all, List<FaultTolerance> inUse) {
+    public static Advice of(
+            Goal goal, List<WriteSample> allSamples, List<FaultTolerance> settingsInUse) {
         List<WriteSample> samples =
-                all.stream()
-                        .filter(one -> one.stored().size() > 1 && one.read().size() > 1)
+                allSamples.stream()
+                        .filter(sample -> sample.stored().size() > 1 && sample.read().size() > 1)
                         .toList();
-        List<Setting> settings = samples.size() < MIN_SAMPLES ? List.of() : settings(wish, samples);
+        List<Setting> settings = samples.size() < MIN_SAMPLES ? List.of() : settings(goal, samples);
         Setting cheapest =
                 settings.stream()
-                        .filter(setting -> isFreshEnough(setting, wish, samples.size()))
+                        .filter(setting -> isFreshEnough(setting, goal, samples.size()))
                         .min(
-                                Comparator.<Setting>comparingDouble(setting -> cost(setting, wish))
+                                Comparator.<Setting>comparingDouble(
+                                                setting -> weightedLatency(setting, goal))
                                         .thenComparingInt(setting -> setting.r() + setting.w()))
                         .orElse(null);
         String warning =
                 cheapest == null
                         ? null
-                        : new FaultTolerance(wish.n(), cheapest.r(), cheapest.w()).warning(inUse);
-        return new Advice(wish, samples.size(), MIN_SAMPLES, settings, cheapest, warning);
+                        : new FaultTolerance(goal.n(), cheapest.r(), cheapest.w())
+                                .warning(settingsInUse);
+        return new Advice(goal, samples.size(), MIN_SAMPLES, settings, cheapest, warning);
     }
 
-    private static List<Setting> settings(Goal wish, List<WriteSample> samples) {
-        int n = wish.n();
-        MeasuredTimes times = new MeasuredTimes(samples);
+    private static List<Setting> settings(Goal goal, List<WriteSample> samples) {
+        int n = goal.n();
+        SampledLatencies times = new SampledLatencies(samples);
         List<Setting> settings = new ArrayList<>();
         for (int r = 1; r <= n; r++) {
             double readMillis = times.readMillis(r, P99);
             for (int w = 1; w <= n; w++) {
                 // All settings meet the same draws, so that no difference between them is chance.
-                double writeMillis = WarsModel.quantile(wars(times).writeMillis(n, w, DRAWS), P99);
-                double[] freshFrom = freshFrom(times, n, r, w);
+                double writeMillis =
+                        WarsModel.quantile(seededModel(times).writeMillis(n, w, TRIALS), P99);
+                double[] freshnessDelays = freshnessDelays(times, n, r, w);
                 settings.add(
                         new Setting(
                                 r,
                                 w,
                                 r + w > n,
                                 percent(
-                                        WarsModel.staleShare(
-                                                freshFrom, (double) wish.afterMillis())),
+                                        WarsModel.staleFraction(
+                                                freshnessDelays, (double) goal.afterMillis())),
                                 rounded(readMillis),
                                 rounded(writeMillis),
-                                check(samples, n, r, w)));
+                                compareWithObserved(samples, n, r, w)));
             }
         }
         return settings;
     }
 
-    private static WarsModel wars(MeasuredTimes times) {
+    private static WarsModel seededModel(SampledLatencies times) {
         return new WarsModel(times, new SplittableRandom(1));
     }
 
-    private static double[] freshFrom(MeasuredTimes times, int n, int r, int w) {
+    private static double[] freshnessDelays(SampledLatencies times, int n, int r, int w) {
         return r + w > n
                 ? new double[] {0}
-                : wars(times).freshFrom(WarsModel.Model.ANY_REPLICAS, n, r, w, DRAWS);
+                : seededModel(times)
+                        .freshnessDelays(WarsModel.RequestRouting.ANY_REPLICAS, n, r, w, TRIALS);
     }
 
     /** Model and truth come from the same writes, since others may have met another load. */
-    private static @Nullable Check check(List<WriteSample> samples, int n, int r, int w) {
-        List<WriteSample> alike =
+    private static @Nullable StalenessComparison compareWithObserved(
+            List<WriteSample> samples, int n, int r, int w) {
+        List<WriteSample> matchingSamples =
                 samples.stream()
-                        .filter(one -> one.n() == n && one.w() == w && one.isWhole())
+                        .filter(sample -> sample.n() == n && sample.w() == w && sample.isComplete())
                         .toList();
-        if (alike.size() < MIN_CHECKS) {
+        if (matchingSamples.size() < MIN_COMPARISON_SAMPLES) {
             return null;
         }
-        return new Check(
-                percent(WarsModel.staleShare(freshFrom(new MeasuredTimes(alike), n, r, w), 0)),
-                percent(alike.stream().mapToDouble(one -> one.staleShare(r)).sum() / alike.size()),
-                alike.size());
+        return new StalenessComparison(
+                percent(
+                        WarsModel.staleFraction(
+                                freshnessDelays(new SampledLatencies(matchingSamples), n, r, w),
+                                0)),
+                percent(
+                        matchingSamples.stream()
+                                        .mapToDouble(sample -> sample.staleFraction(r))
+                                        .sum()
+                                / matchingSamples.size()),
+                matchingSamples.size());
     }
 
     /** Samples cannot rule out what happens less than once among as many writes. */
-    private static boolean isFreshEnough(Setting setting, Goal wish, int samples) {
+    private static boolean isFreshEnough(Setting setting, Goal goal, int samples) {
         return setting.overlaps()
-                || Math.max(setting.stalePercent(), PERCENT / samples) + wish.freshPercent()
+                || Math.max(setting.stalePercent(), PERCENT / samples) + goal.freshPercent()
                         <= PERCENT;
     }
 
-    private static double cost(Setting setting, Goal wish) {
-        return wish.readsPercent() * setting.readP99Millis()
-                + (PERCENT - wish.readsPercent()) * setting.writeP99Millis();
+    private static double weightedLatency(Setting setting, Goal goal) {
+        return goal.readsPercent() * setting.readP99Millis()
+                + (PERCENT - goal.readsPercent()) * setting.writeP99Millis();
     }
 
-    private static double percent(double share) {
-        return rounded(PERCENT * share);
+    private static double percent(double fraction) {
+        return rounded(PERCENT * fraction);
     }
 
     private static double rounded(double number) {

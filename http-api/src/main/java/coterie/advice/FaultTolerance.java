@@ -12,12 +12,13 @@ public record FaultTolerance(int n, int r, int w) {
     /** The setting of a bucket in a cluster in which {@code members} nodes store data. */
     public static FaultTolerance of(BucketProperties bucket, int members) {
         int n = Math.min(bucket.n(), members);
-        return new FaultTolerance(n, Math.min(bucket.r().of(n), n), Math.min(bucket.w().of(n), n));
+        return new FaultTolerance(
+                n, Math.min(bucket.r().resolve(n), n), Math.min(bucket.w().resolve(n), n));
     }
 
     /** Names the first setting in use that tolerates more failures, or returns null. */
-    @Nullable String warning(List<FaultTolerance> inUse) {
-        return inUse.stream()
+    @Nullable String warning(List<FaultTolerance> settingsInUse) {
+        return settingsInUse.stream()
                 .map(this::warningAgainst)
                 .filter(Objects::nonNull)
                 .findFirst()
@@ -25,23 +26,24 @@ public record FaultTolerance(int n, int r, int w) {
     }
 
     private @Nullable String warningAgainst(FaultTolerance current) {
-        List<String> losses = new ArrayList<>();
+        List<String> drawbacks = new ArrayList<>();
         if (n - r < current.n - current.r) {
-            losses.add("reads can fail with " + count(n - r + 1, "replica") + " down");
+            drawbacks.add("reads can fail with " + pluralize(n - r + 1, "replica") + " down");
         }
         if (n - w < current.n - current.w) {
-            losses.add("writes can fail with " + count(n - w + 1, "replica") + " down");
+            drawbacks.add("writes can fail with " + pluralize(n - w + 1, "replica") + " down");
         }
         if (w < current.w) {
-            losses.add("an acknowledged write can be lost with " + count(w, "disk"));
+            drawbacks.add("an acknowledged write can be lost with " + pluralize(w, "disk"));
         }
-        return losses.isEmpty()
+        return drawbacks.isEmpty()
                 ? null
                 : "it tolerates fewer failures than the current N=%s R=%s W=%s: %s"
-                        .formatted(current.n, current.r, current.w, String.join(", and ", losses));
+                        .formatted(
+                                current.n, current.r, current.w, String.join(", and ", drawbacks));
     }
 
-    private static String count(int number, String noun) {
+    private static String pluralize(int number, String noun) {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 }

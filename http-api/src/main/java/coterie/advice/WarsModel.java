@@ -14,10 +14,10 @@ import java.util.random.RandomGenerator;
  * R<sub>i</sub>+S<sub>i</sub>, and is fresh if one of those replicas had the write when the read
  * arrived. Each trial therefore yields the smallest t at which its read is fresh.
  */
-public record WarsModel(Times times, RandomGenerator random) {
+public record WarsModel(LatencySource latencies, RandomGenerator random) {
 
     /** Draws the model's four times, in milliseconds. */
-    public interface Times {
+    public interface LatencySource {
 
         /** W: when each of so many replicas has one write. The first coordinates it. */
         double[] write(int replicas, RandomGenerator random);
@@ -33,7 +33,7 @@ public record WarsModel(Times times, RandomGenerator random) {
     }
 
     /** Where requests originate, and which replicas a read queries. */
-    public enum Model {
+    public enum RequestRouting {
         /** As in the paper: writer and reader stand beside all replicas, and all are asked. */
         REMOTE,
         /**
@@ -52,108 +52,113 @@ public record WarsModel(Times times, RandomGenerator random) {
      * For so many pairs of a write and a read: how much later than the acknowledgement the read
      * must begin to be fresh, in milliseconds, sorted; 0 or less where it always is.
      */
-    public double[] freshFrom(Model model, int n, int r, int w, int draws) {
-        return sorted(
-                draws,
+    public double[] freshnessDelays(RequestRouting routing, int n, int r, int w, int trials) {
+        return runSortedTrials(
+                trials,
                 () ->
-                        switch (model) {
-                            case REMOTE -> remote(n, r, w);
-                            case COORDINATED -> coordinated(n, r, w);
-                            case ANY_REPLICAS -> anyReplicas(n, r, w);
+                        switch (routing) {
+                            case REMOTE -> remoteTrial(n, r, w);
+                            case COORDINATED -> coordinatedTrial(n, r, w);
+                            case ANY_REPLICAS -> anyReplicasTrial(n, r, w);
                         });
     }
 
     /** How long so many writes take at the replica that coordinates them, sorted. */
-    double[] writeMillis(int n, int w, int draws) {
-        return sorted(draws, () -> committed(times.write(n, random), w));
+    double[] writeMillis(int n, int w, int trials) {
+        return runSortedTrials(trials, () -> commitTime(latencies.write(n, random), w));
     }
 
     /** Which share of the reads that begin so much later is stale. */
-    public static double staleShare(double[] freshFrom, double laterMillis) {
-        return (double) Arrays.stream(freshFrom).filter(from -> from > laterMillis).count()
-                / freshFrom.length;
+    public static double staleFraction(double[] freshnessDelays, double readDelayMillis) {
+        return (double)
+                        Arrays.stream(freshnessDelays)
+                                .filter(delay -> delay > readDelayMillis)
+                                .count()
+                / freshnessDelays.length;
     }
 
     /**
      * The least that no less than such a share of the sorted values does not exceed; NaN of none.
      */
-    public static double quantile(double[] sorted, double share) {
+    public static double quantile(double[] sorted, double fraction) {
         if (sorted.length == 0) {
             return Double.NaN;
         }
-        int rank = (int) Math.ceil(share * sorted.length);
+        int rank = (int) Math.ceil(fraction * sorted.length);
         return sorted[Math.max(0, rank - 1)];
     }
 
-    private static double[] sorted(int draws, DoubleSupplier draw) {
-        double[] all = new double[draws];
-        Arrays.setAll(all, _ -> draw.getAsDouble());
-        Arrays.sort(all);
-        return all;
+    private static double[] runSortedTrials(int trials, DoubleSupplier trial) {
+        double[] results = new double[trials];
+        Arrays.setAll(results, _ -> trial.getAsDouble());
+        Arrays.sort(results);
+        return results;
     }
 
-    private double remote(int n, int r, int w) {
-        double[] reached = Arrays.copyOfRange(times.write(n + 1, random), 1, n + 1);
-        double[] acknowledged = new double[n];
-        double[] asked = new double[n];
-        double[] answered = new double[n];
+    private double remoteTrial(int n, int r, int w) {
+        double[] writeArrivals = Arrays.copyOfRange(latencies.write(n + 1, random), 1, n + 1);
+        double[] ackArrivals = new double[n];
+        double[] readArrivals = new double[n];
+        double[] responseArrivals = new double[n];
         for (int i = 0; i < n; i++) {
-            acknowledged[i] = reached[i] + times.acknowledgement(random);
-            asked[i] = times.read(random);
-            answered[i] = asked[i] + times.response(random);
+            ackArrivals[i] = writeArrivals[i] + latencies.acknowledgement(random);
+            readArrivals[i] = latencies.read(random);
+            responseArrivals[i] = readArrivals[i] + latencies.response(random);
         }
-        double committed = smallest(acknowledged, w);
-        double last = smallest(answered, r);
-        double needed = Double.POSITIVE_INFINITY;
+        double commitTime = kthSmallest(ackArrivals, w);
+        double quorumResponseTime = kthSmallest(responseArrivals, r);
+        double minDelay = Double.POSITIVE_INFINITY;
         for (int i = 0; i < n; i++) {
-            if (answered[i] <= last) {
-                needed = Math.min(needed, reached[i] - committed - asked[i]);
+            if (responseArrivals[i] <= quorumResponseTime) {
+                minDelay = Math.min(minDelay, writeArrivals[i] - commitTime - readArrivals[i]);
             }
         }
-        return needed;
+        return minDelay;
     }
 
     /** Replica 0 coordinates the write, replica 1 the read. */
-    private double coordinated(int n, int r, int w) {
-        double[] reached = times.write(n, random);
-        double committed = committed(reached, w);
-        double needed = reached[1] - committed;
-        int others = n - 1;
-        int first = random.nextInt(others);
+    private double coordinatedTrial(int n, int r, int w) {
+        double[] writeArrivals = latencies.write(n, random);
+        double commitTime = commitTime(writeArrivals, w);
+        double minDelay = writeArrivals[1] - commitTime;
+        int otherReplicas = n - 1;
+        int first = random.nextInt(otherReplicas);
         for (int k = 0; k < r - 1; k++) {
-            int other = (first + k) % others;
-            int replica = other == 0 ? 0 : other + 1;
-            needed = Math.min(needed, reached[replica] - committed - times.read(random));
+            int otherIndex = (first + k) % otherReplicas;
+            int replica = otherIndex == 0 ? 0 : otherIndex + 1;
+            minDelay =
+                    Math.min(
+                            minDelay, writeArrivals[replica] - commitTime - latencies.read(random));
         }
-        return needed;
+        return minDelay;
     }
 
-    private double anyReplicas(int n, int r, int w) {
-        double[] reached = times.write(n, random);
-        double committed = committed(reached, w);
-        double needed = Double.POSITIVE_INFINITY;
-        int wanted = r;
+    private double anyReplicasTrial(int n, int r, int w) {
+        double[] writeArrivals = latencies.write(n, random);
+        double commitTime = commitTime(writeArrivals, w);
+        double minDelay = Double.POSITIVE_INFINITY;
+        int remainingPicks = r;
         for (int i = 0; i < n; i++) {
             // Selection sampling: each set of r replicas is as likely as any other.
-            if (random.nextInt(n - i) < wanted) {
-                wanted--;
-                double asked = i == 0 ? 0 : times.read(random);
-                needed = Math.min(needed, reached[i] - committed - asked);
+            if (random.nextInt(n - i) < remainingPicks) {
+                remainingPicks--;
+                double readArrival = i == 0 ? 0 : latencies.read(random);
+                minDelay = Math.min(minDelay, writeArrivals[i] - commitTime - readArrival);
             }
         }
-        return needed;
+        return minDelay;
     }
 
     /** When replica 0 has heard w acknowledgements. */
-    private double committed(double[] reached, int w) {
-        double[] acknowledged = reached.clone();
-        for (int i = 1; i < reached.length; i++) {
-            acknowledged[i] += times.acknowledgement(random);
+    private double commitTime(double[] writeArrivals, int w) {
+        double[] ackArrivals = writeArrivals.clone();
+        for (int i = 1; i < writeArrivals.length; i++) {
+            ackArrivals[i] += latencies.acknowledgement(random);
         }
-        return smallest(acknowledged, w);
+        return kthSmallest(ackArrivals, w);
     }
 
-    private static double smallest(double[] values, int rank) {
+    private static double kthSmallest(double[] values, int rank) {
         double[] sorted = values.clone();
         Arrays.sort(sorted);
         return sorted[rank - 1];

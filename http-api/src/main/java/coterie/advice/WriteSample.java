@@ -13,16 +13,16 @@ import java.util.List;
 public record WriteSample(int n, int w, List<Long> stored, List<Long> read, int fresh) {
 
     /** Whether all replicas answered, so that it tells the truth about any R. */
-    boolean isWhole() {
+    boolean isComplete() {
         return read.size() == n;
     }
 
     /** The share of all sets of r replicas in which none had the write. */
-    double staleShare(int r) {
-        double share = 1;
+    double staleFraction(int r) {
+        double fraction = 1;
         for (int i = 0; i < r; i++) {
-            share *= Math.max(0, n - fresh - i) / (double) (n - i);
+            fraction *= Math.max(0, n - fresh - i) / (double) (n - i);
         }
-        return share;
+        return fraction;
     }
 }

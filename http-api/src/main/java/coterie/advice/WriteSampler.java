@@ -43,98 +43,98 @@ public final class WriteSampler implements KeyValueStore {
     static final int MAX_SAMPLES = 512;
 
     /** With fewer, one write after the other is followed, so that there is advice soon. */
-    static final int ENOUGH_SAMPLES = 2 * Advice.MIN_SAMPLES;
+    static final int WARM_UP_SAMPLES = 2 * Advice.MIN_SAMPLES;
 
     static final int SAMPLES_PER_SECOND = 2;
-    static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(15);
+    static final long RETENTION_NANOS = TimeUnit.MINUTES.toNanos(15);
 
     /** A larger value costs too much to read from each replica. */
     static final int MAX_VALUE_BYTES = 64 << 10;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long READ_NANOS = 5 * SECOND_NANOS;
+    private static final long READ_TIMEOUT_NANOS = 5 * SECOND_NANOS;
 
     private final KeyValueStore store;
     private final ClusterView cluster;
-    private final LongSupplier nanos;
-    private final Deque<SampledWrite> followed = new ArrayDeque<>();
-    private final AtomicBoolean isFollowing = new AtomicBoolean();
+    private final LongSupplier nanoClock;
+    private final Deque<SampledWrite> sampledWrites = new ArrayDeque<>();
+    private final AtomicBoolean isSampling = new AtomicBoolean();
     private final LongAdder writes = new LongAdder();
     private volatile long countedSinceNanos;
-    private volatile long oneIn = 1;
-    private volatile int taken;
+    private volatile long writesPerSample = 1;
+    private volatile int samplesThisSecond;
 
     /**
-     * @param nanos a clock that never goes back
+     * @param nanoClock a clock that never goes back
      */
-    public WriteSampler(KeyValueStore store, ClusterView cluster, LongSupplier nanos) {
+    public WriteSampler(KeyValueStore store, ClusterView cluster, LongSupplier nanoClock) {
         this.store = store;
         this.cluster = cluster;
-        this.nanos = nanos;
-        this.countedSinceNanos = nanos.getAsLong();
+        this.nanoClock = nanoClock;
+        this.countedSinceNanos = nanoClock.getAsLong();
     }
 
     @Override
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
-        List<NodeId> replicas = isDue() ? replicas(request) : List.of();
-        if (replicas.size() < 2 || !isFollowing.compareAndSet(false, true)) {
+        List<NodeId> replicas = shouldSample() ? replicasToSample(request) : List.of();
+        if (replicas.size() < 2 || !isSampling.compareAndSet(false, true)) {
             store.put(request, listener);
             return;
         }
         RequestTrace trace = request.trace() == null ? new RequestTrace() : request.trace();
         store.put(
-                request.tracedBy(trace),
+                request.withTrace(trace),
                 outcome -> {
                     if (outcome instanceof WriteOutcome.Written written
-                            && written.evidence().coordinator().equals(cluster.self())) {
-                        new SampledWrite(replicas, trace, written).read(request.key());
+                            && written.receipt().coordinator().equals(cluster.self())) {
+                        new SampledWrite(replicas, trace, written).readReplicas(request.key());
                     } else {
-                        isFollowing.set(false);
+                        isSampling.set(false);
                     }
                     listener.accept(outcome);
                 });
     }
 
     /** Writes are drawn by count and not by time, or the busy moments would have too few. */
-    private boolean isDue() {
+    private boolean shouldSample() {
         writes.increment();
-        if (nanos.getAsLong() - countedSinceNanos >= SECOND_NANOS) {
-            recount();
+        if (nanoClock.getAsLong() - countedSinceNanos >= SECOND_NANOS) {
+            updateSamplingRate();
         }
-        return ThreadLocalRandom.current().nextLong(oneIn) == 0;
+        return ThreadLocalRandom.current().nextLong(writesPerSample) == 0;
     }
 
-    private synchronized void recount() {
-        long now = nanos.getAsLong();
+    private synchronized void updateSamplingRate() {
+        long now = nanoClock.getAsLong();
         long elapsed = now - countedSinceNanos;
         if (elapsed >= SECOND_NANOS) {
-            forgetOld(now);
+            evictExpired(now);
             double perSecond = (double) writes.sumThenReset() * SECOND_NANOS / elapsed;
-            oneIn =
-                    followed.size() < ENOUGH_SAMPLES
+            writesPerSample =
+                    sampledWrites.size() < WARM_UP_SAMPLES
                             ? 1
                             : Math.max(1, Math.round(perSecond / SAMPLES_PER_SECOND));
             countedSinceNanos = now;
-            taken = 0;
+            samplesThisSecond = 0;
         }
     }
 
     /** This node and then the other replicas; none where the write is not to be followed. */
-    private List<NodeId> replicas(PutRequest request) {
-        if (isFollowing.get()
-                || taken >= 2 * SAMPLES_PER_SECOND
+    private List<NodeId> replicasToSample(PutRequest request) {
+        if (isSampling.get()
+                || samplesThisSecond >= 2 * SAMPLES_PER_SECOND
                 || !(request.action() instanceof KeyWrite.Store(Content content))
                 || content.bytes().length > MAX_VALUE_BYTES) {
             return List.of();
         }
         Ring ring = cluster.ring();
         Key key = request.key();
-        int n = request.n() == null ? cluster.agreed().bucket(key.bucket()).n() : request.n();
+        int n = request.n() == null ? cluster.metadata().bucket(key.bucket()).n() : request.n();
         List<NodeId> replicas =
                 new ArrayList<>(
                         ring.preferenceList(
                                         ring.partitioner().of(key),
-                                        Math.min(n, ring.claimingMembers()))
+                                        Math.min(n, ring.nonStandbyCount()))
                                 .primaries());
         if (!replicas.remove(cluster.self())) {
             return List.of();
@@ -143,27 +143,28 @@ public final class WriteSampler implements KeyValueStore {
         return replicas;
     }
 
-    private synchronized void keep(SampledWrite write) {
-        followed.add(write);
-        if (followed.size() > ENOUGH_SAMPLES) {
-            taken = taken + 1;
+    private synchronized void addSample(SampledWrite write) {
+        sampledWrites.add(write);
+        if (sampledWrites.size() > WARM_UP_SAMPLES) {
+            samplesThisSecond = samplesThisSecond + 1;
         }
-        if (followed.size() > MAX_SAMPLES) {
-            followed.removeFirst();
+        if (sampledWrites.size() > MAX_SAMPLES) {
+            sampledWrites.removeFirst();
         }
-        isFollowing.set(false);
+        isSampling.set(false);
     }
 
-    private void forgetOld(long now) {
-        while (!followed.isEmpty() && now - followed.getFirst().acknowledgedNanos > KEPT_NANOS) {
-            followed.removeFirst();
+    private void evictExpired(long now) {
+        while (!sampledWrites.isEmpty()
+                && now - sampledWrites.getFirst().acknowledgedNanos > RETENTION_NANOS) {
+            sampledWrites.removeFirst();
         }
     }
 
     /** The latest ones, but for those whose write has yet to hear from a replica. */
     public synchronized List<WriteSample> samples() {
-        forgetOld(nanos.getAsLong());
-        return followed.stream().flatMap(write -> write.sample().stream()).toList();
+        evictExpired(nanoClock.getAsLong());
+        return sampledWrites.stream().flatMap(write -> write.sample().stream()).toList();
     }
 
     /**
@@ -174,10 +175,10 @@ public final class WriteSampler implements KeyValueStore {
         private final List<NodeId> replicas;
         private final RequestTrace trace;
         private final WriteOutcome.Written written;
-        private final long acknowledgedNanos = nanos.getAsLong();
+        private final long acknowledgedNanos = nanoClock.getAsLong();
         private final Map<NodeId, Long> readMicros = new ConcurrentHashMap<>();
-        private final AtomicInteger fresh = new AtomicInteger();
-        private final AtomicInteger heard = new AtomicInteger();
+        private final AtomicInteger freshCount = new AtomicInteger();
+        private final AtomicInteger responseCount = new AtomicInteger();
 
         SampledWrite(List<NodeId> replicas, RequestTrace trace, WriteOutcome.Written written) {
             this.replicas = replicas;
@@ -185,31 +186,35 @@ public final class WriteSampler implements KeyValueStore {
             this.written = written;
         }
 
-        void read(Key key) {
+        void readReplicas(Key key) {
             for (NodeId replica : replicas) {
-                store.held(key, replica, READ_NANOS, outcome -> heard(replica, outcome));
+                store.readReplica(
+                        key,
+                        replica,
+                        READ_TIMEOUT_NANOS,
+                        outcome -> onReadOutcome(replica, outcome));
             }
         }
 
-        private void heard(NodeId replica, ReadOutcome outcome) {
+        private void onReadOutcome(NodeId replica, ReadOutcome outcome) {
             if (outcome instanceof ReadOutcome.Read read) {
-                readMicros.put(replica, (nanos.getAsLong() - acknowledgedNanos) / 1_000);
+                readMicros.put(replica, (nanoClock.getAsLong() - acknowledgedNanos) / 1_000);
                 if (read.siblings().context().covers(written.context())) {
-                    fresh.incrementAndGet();
+                    freshCount.incrementAndGet();
                 }
             }
-            if (heard.incrementAndGet() == replicas.size()) {
-                keep(this);
+            if (responseCount.incrementAndGet() == replicas.size()) {
+                addSample(this);
             }
         }
 
         Optional<WriteSample> sample() {
             Map<NodeId, Long> storedMicros = new HashMap<>();
             for (RequestTrace.Step step : trace.steps()) {
-                if (step.answer().equals(RequestTrace.PENDING)) {
+                if (step.response().equals(RequestTrace.PENDING)) {
                     return Optional.empty();
                 }
-                if (step.what().equals("store") && step.answer().equals("ok")) {
+                if (step.description().equals("store") && step.response().equals("ok")) {
                     storedMicros.put(step.to(), (step.atNanos() + step.nanos()) / 1_000);
                 }
             }
@@ -218,14 +223,14 @@ public final class WriteSampler implements KeyValueStore {
                     ? Optional.of(
                             new WriteSample(
                                     replicas.size(),
-                                    written.evidence().required(),
-                                    inOrder(storedMicros),
-                                    inOrder(readMicros),
-                                    fresh.get()))
+                                    written.receipt().required(),
+                                    inReplicaOrder(storedMicros),
+                                    inReplicaOrder(readMicros),
+                                    freshCount.get()))
                     : Optional.empty();
         }
 
-        private List<Long> inOrder(Map<NodeId, Long> micros) {
+        private List<Long> inReplicaOrder(Map<NodeId, Long> micros) {
             return replicas.stream().map(micros::get).filter(Objects::nonNull).toList();
         }
     }
@@ -236,8 +241,9 @@ public final class WriteSampler implements KeyValueStore {
     }
 
     @Override
-    public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
-        store.held(key, member, timeoutNanos, listener);
+    public void readReplica(
+            Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
+        store.readReplica(key, member, timeoutNanos, listener);
     }
 
     @Override

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param digest a digest of the content
  */
 @SuppressWarnings("ArrayRecordComponent") // sent, and compared by nobody
-public record ConsoleFile(String contentType, byte[] plain, byte[] packed, String digest) {
+public record ConsoleFile(String contentType, byte[] uncompressed, byte[] gzipped, String digest) {
 
-    public static final String PAGE = "index.html";
+    public static final String INDEX_PAGE = "index.html";
 
     private static final Pattern NAME = Pattern.compile("[a-z-]{1,40}\\.([a-z]{1,4})");
     private static final Map<String, String> TYPES =
@@ -32,13 +32,13 @@ public record ConsoleFile(String contentType, byte[] plain, byte[] packed, Strin
                     "js", "text/javascript; charset=utf-8",
                     "json", "application/json",
                     "svg", "image/svg+xml");
-    private static final Map<String, ConsoleFile> READ = new ConcurrentHashMap<>();
+    private static final Map<String, ConsoleFile> CACHE = new ConcurrentHashMap<>();
 
     /** The file, or null where there is none of this name. */
     public static @Nullable ConsoleFile named(String name) {
         Matcher matcher = NAME.matcher(name);
         String type = matcher.matches() ? TYPES.get(matcher.group(1)) : null;
-        return type == null ? null : READ.computeIfAbsent(name, _ -> read(name, type));
+        return type == null ? null : CACHE.computeIfAbsent(name, _ -> read(name, type));
     }
 
     private static @Nullable ConsoleFile read(String name, String type) {
@@ -46,13 +46,16 @@ public record ConsoleFile(String contentType, byte[] plain, byte[] packed, Strin
             if (in == null) {
                 return null;
             }
-            byte[] plain = in.readAllBytes();
-            ByteArrayOutputStream packed = new ByteArrayOutputStream();
-            try (OutputStream out = new GZIPOutputStream(packed)) {
-                out.write(plain);
+            byte[] uncompressed = in.readAllBytes();
+            ByteArrayOutputStream gzipped = new ByteArrayOutputStream();
+            try (OutputStream out = new GZIPOutputStream(gzipped)) {
+                out.write(uncompressed);
             }
             return new ConsoleFile(
-                    type, plain, packed.toByteArray(), UUID.nameUUIDFromBytes(plain).toString());
+                    type,
+                    uncompressed,
+                    gzipped.toByteArray(),
+                    UUID.nameUUIDFromBytes(uncompressed).toString());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

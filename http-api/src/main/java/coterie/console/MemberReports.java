@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberReports {
 
-    private static final Duration MIN_REUSE = Duration.ofMillis(500);
-    private static final Duration MAX_REUSE = Duration.ofSeconds(5);
-    private static final int REUSE_FACTOR = 10;
+    private static final Duration MIN_CACHE_TIME = Duration.ofMillis(500);
+    private static final Duration MAX_CACHE_TIME = Duration.ofSeconds(5);
+    private static final int CACHE_TO_BUILD_TIME_RATIO = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -49,11 +49,11 @@ public final class MemberReports {
 
     private final ReportService reports;
     private final ClusterView cluster;
-    private final Map<String, AsyncLoadingCache<String, CachedReport>> own =
+    private final Map<String, AsyncLoadingCache<String, CachedReport>> localReports =
             new ConcurrentHashMap<>();
 
     /** A kind of report. Its name is part of the protocol between nodes. */
-    public record Topic<T>(String name, Class<T> type, Map<String, Object> addedFields) {
+    public record Topic<T>(String name, Class<T> type, Map<String, Object> defaultsForNewerFields) {
 
         /** A topic whose reports have the same fields in every version. */
         public Topic(String name, Class<T> type) {
@@ -64,7 +64,7 @@ public final class MemberReports {
         T read(String text) throws JsonProcessingException {
             JsonNode report = JSON.readTree(text);
             if (report instanceof ObjectNode fields) {
-                addedFields.forEach(
+                defaultsForNewerFields.forEach(
                         (field, value) -> fields.putIfAbsent(field, JSON.valueToTree(value)));
             }
             return JSON.treeToValue(report, type);
@@ -87,47 +87,50 @@ public final class MemberReports {
     public MemberReports(ReportService reports, ClusterView cluster) {
         this.reports = reports;
         this.cluster = cluster;
-        reports.answerBy(this::report);
+        reports.setReporter(this::serveReport);
     }
 
     /** Says how this node's report on the topic is written; the writer must not block. */
-    public <T> void offer(Topic<T> topic, Supplier<CompletableFuture<T>> writer) {
-        own.put(
+    public <T> void register(Topic<T> topic, Supplier<CompletableFuture<T>> producer) {
+        localReports.put(
                 topic.name(),
                 Caffeine.newBuilder()
                         .executor(Runnable::run)
                         .expireAfter(
                                 Expiry.<String, CachedReport>creating(
-                                        (_, written) -> written.reusedFor()))
-                        .buildAsync((_, _) -> write(writer)));
+                                        (_, cached) -> cached.cacheTime()))
+                        .buildAsync((_, _) -> produce(producer)));
     }
 
     /** Whatever the writer throws fails the report alone, and not the shard that asked for it. */
-    private static <T> CompletableFuture<CachedReport> write(
-            Supplier<CompletableFuture<T>> writer) {
-        long begun = System.nanoTime();
-        return CompletableFuture.completedFuture(writer)
+    private static <T> CompletableFuture<CachedReport> produce(
+            Supplier<CompletableFuture<T>> producer) {
+        long startNanos = System.nanoTime();
+        return CompletableFuture.completedFuture(producer)
                 .thenCompose(Supplier::get)
                 .thenApply(report -> Report.of(JSON.valueToTree(report).toString()))
-                .exceptionally(_ -> Report.none(ReplicaState.FAILED))
-                .thenApply(report -> new CachedReport(report, System.nanoTime() - begun));
+                .exceptionally(_ -> Report.unavailable(ReplicaState.FAILED))
+                .thenApply(report -> new CachedReport(report, System.nanoTime() - startNanos));
     }
 
     /**
      * A cached report. The longer it took to produce, the longer it is cached, so that no number of
      * viewers can keep a node busy.
      */
-    private record CachedReport(Report report, long tookNanos) {
-        Duration reusedFor() {
+    private record CachedReport(Report report, long elapsedNanos) {
+        Duration cacheTime() {
             return Duration.ofNanos(
-                    Math.clamp(REUSE_FACTOR * tookNanos, MIN_REUSE.toNanos(), MAX_REUSE.toNanos()));
+                    Math.clamp(
+                            CACHE_TO_BUILD_TIME_RATIO * elapsedNanos,
+                            MIN_CACHE_TIME.toNanos(),
+                            MAX_CACHE_TIME.toNanos()));
         }
     }
 
-    private void report(String topic, Consumer<Report> listener) {
-        AsyncLoadingCache<String, CachedReport> cache = own.get(topic);
+    private void serveReport(String topic, Consumer<Report> listener) {
+        AsyncLoadingCache<String, CachedReport> cache = localReports.get(topic);
         if (cache == null) {
-            listener.accept(Report.none(ReplicaState.FAILED));
+            listener.accept(Report.unavailable(ReplicaState.FAILED));
         } else {
             var _ = cache.get(topic).thenApply(CachedReport::report).thenAccept(listener);
         }
@@ -141,7 +144,7 @@ public final class MemberReports {
     public <T> void gather(
             Topic<T> topic, Consumer<Supplier<SortedMap<NodeId, MemberResponse<T>>>> listener) {
         Set<NodeId> members = new HashSet<>(Set.of(cluster.self()));
-        cluster.agreed()
+        cluster.metadata()
                 .membership()
                 .states()
                 .forEach((member, state) -> {
@@ -149,27 +152,27 @@ public final class MemberReports {
                         members.add(member);
                     }
                 });
-        Map<NodeId, Report> heard = new ConcurrentHashMap<>();
-        AtomicInteger missing = new AtomicInteger(members.size());
+        Map<NodeId, Report> received = new ConcurrentHashMap<>();
+        AtomicInteger pendingCount = new AtomicInteger(members.size());
         for (NodeId member : members) {
-            reports.ask(
+            reports.requestReport(
                     member,
                     topic.name(),
                     TIMEOUT.toNanos(),
                     report -> {
-                        heard.put(member, report);
-                        if (missing.decrementAndGet() == 0) {
-                            listener.accept(() -> read(topic, heard));
+                        received.put(member, report);
+                        if (pendingCount.decrementAndGet() == 0) {
+                            listener.accept(() -> read(topic, received));
                         }
                     });
         }
     }
 
     private static <T> SortedMap<NodeId, MemberResponse<T>> read(
-            Topic<T> topic, Map<NodeId, Report> heard) {
-        SortedMap<NodeId, MemberResponse<T>> answers = new TreeMap<>();
-        heard.forEach((member, report) -> answers.put(member, read(topic, report)));
-        return answers;
+            Topic<T> topic, Map<NodeId, Report> received) {
+        SortedMap<NodeId, MemberResponse<T>> responses = new TreeMap<>();
+        received.forEach((member, report) -> responses.put(member, read(topic, report)));
+        return responses;
     }
 
     private static <T> MemberResponse<T> read(Topic<T> topic, Report report) {

@@ -74,10 +74,10 @@ public record SafetyAssessment(
             @Nullable String comparedAt) {
 
         /** How many of the first n are there and verified. */
-        long sound(int n) {
+        long healthyReplicas(int n) {
             return replicas.stream()
                     .limit(n)
-                    .filter(one -> !missing.contains(one) && !unverified.contains(one))
+                    .filter(replica -> !missing.contains(replica) && !unverified.contains(replica))
                     .count();
         }
     }
@@ -85,60 +85,65 @@ public record SafetyAssessment(
     /**
      * Judges by the ring that reads go by.
      *
-     * @param copies each N that keys are written with
+     * @param replicaCounts each N that keys are written with
      */
     public static SafetyAssessment of(
             Ring ring,
-            SortedSet<Integer> copies,
-            SortedMap<NodeId, MemberResponse<SafetyReport>> answers) {
+            SortedSet<Integer> replicaCounts,
+            SortedMap<NodeId, MemberResponse<SafetyReport>> responses) {
         List<SafetyReport> reports =
-                answers.values().stream()
+                responses.values().stream()
                         .map(MemberResponse::report)
                         .filter(Objects::nonNull)
                         .toList();
-        int most = Math.min(copies.last(), ring.claimingMembers());
+        int maxReplicaCount = Math.min(replicaCounts.last(), ring.nonStandbyCount());
         List<Partition> partitions =
                 ring.partitioner().all().stream()
-                        .map(one ->
+                        .map(element ->
                                 partition(
-                                        one.value(),
-                                        ring.preferenceList(one, most).primaries(),
-                                        answers,
+                                        element.value(),
+                                        ring.preferenceList(element, maxReplicaCount).primaries(),
+                                        responses,
                                         reports))
                         .toList();
         List<Reason> reasons = new ArrayList<>();
-        copies.forEach(n -> judgeCopies(n, ring.claimingMembers(), partitions, reasons));
+        replicaCounts.forEach(
+                n -> checkReplicaCount(n, ring.nonStandbyCount(), partitions, reasons));
         // A missing member is the cause of other members' hints, so it comes first.
-        answers.entrySet().stream()
+        responses.entrySet().stream()
                 .sorted(Comparator.comparing(member -> !isMissing(member.getValue())))
                 .forEach(member ->
-                        judgeMember(member.getKey(), member.getValue(), partitions, reasons));
+                        checkMember(member.getKey(), member.getValue(), partitions, reasons));
         reasons.sort(Comparator.comparing(Reason::verdict).reversed());
         return new SafetyAssessment(
                 reasons.isEmpty() ? Verdict.SAFE : reasons.getFirst().verdict(),
                 reasons.stream().distinct().toList(),
-                answers.entrySet().stream().map(one -> node(one.getKey(), one.getValue())).toList(),
+                responses.entrySet().stream()
+                        .map(element -> node(element.getKey(), element.getValue()))
+                        .toList(),
                 partitions);
     }
 
     private static Partition partition(
             int id,
             List<NodeId> replicas,
-            Map<NodeId, MemberResponse<SafetyReport>> answers,
+            Map<NodeId, MemberResponse<SafetyReport>> responses,
             List<SafetyReport> reports) {
         return new Partition(
                 id,
                 names(replicas, _ -> true),
                 names(
                         replicas,
-                        one -> isMissing(answers.get(one)) || hasStopped(answers.get(one), id)),
+                        replica ->
+                                isMissing(responses.get(replica))
+                                        || hasStoppedShard(responses.get(replica), id)),
                 names(
                         replicas,
-                        one ->
+                        replica ->
                                 reports.stream()
                                         .anyMatch(report ->
                                                 report.unverified()
-                                                        .getOrDefault(one.value(), Set.of())
+                                                        .getOrDefault(replica.value(), Set.of())
                                                         .contains(id))),
                 reports.stream()
                         .map(report -> report.comparedAtMillis().get(id))
@@ -148,55 +153,61 @@ public record SafetyAssessment(
                         .orElse(null));
     }
 
-    private static List<String> names(List<NodeId> nodes, Predicate<NodeId> isMeant) {
-        return nodes.stream().filter(isMeant).map(NodeId::value).toList();
+    private static List<String> names(List<NodeId> nodes, Predicate<NodeId> filter) {
+        return nodes.stream().filter(filter).map(NodeId::value).toList();
     }
 
     /** A member that rejects the request is there. */
-    private static boolean isMissing(@Nullable MemberResponse<SafetyReport> answer) {
-        return answer == null
-                || (answer.state() != ReplicaState.OK && answer.state() != ReplicaState.FAILED);
+    private static boolean isMissing(@Nullable MemberResponse<SafetyReport> response) {
+        return response == null
+                || (response.state() != ReplicaState.OK && response.state() != ReplicaState.FAILED);
     }
 
-    private static boolean hasStopped(
-            @Nullable MemberResponse<SafetyReport> answer, int partition) {
-        SafetyReport report = answer == null ? null : answer.report();
+    private static boolean hasStoppedShard(
+            @Nullable MemberResponse<SafetyReport> response, int partition) {
+        SafetyReport report = response == null ? null : response.report();
         return report != null && report.stoppedPartitions().contains(partition);
     }
 
-    private static void judgeCopies(
-            int wanted, int members, List<Partition> partitions, List<Reason> reasons) {
-        int n = Math.min(wanted, members);
+    private static void checkReplicaCount(
+            int configuredN, int members, List<Partition> partitions, List<Reason> reasons) {
+        int n = Math.min(configuredN, members);
         if (members == 1) {
             reasons.add(
                     new Reason(
                             Verdict.AT_RISK,
                             "One member stores all data, so there is no second copy. Add members."));
-        } else if (n < wanted) {
+        } else if (n < configuredN) {
             reasons.add(
                     new Reason(
                             Verdict.DEGRADED,
                             "Keys should have %s replicas, but only %s members store data. Add members."
-                                    .formatted(wanted, n)));
+                                    .formatted(configuredN, n)));
         } else if (n == 1) {
             reasons.add(
                     new Reason(Verdict.SAFE, "Some buckets are configured to keep only one copy."));
         }
-        List<Partition> lacking = partitions.stream().filter(one -> 2 * one.sound(n) <= n).toList();
-        if (!lacking.isEmpty()) {
+        List<Partition> withoutMajority =
+                partitions.stream()
+                        .filter(partition -> 2 * partition.healthyReplicas(n) <= n)
+                        .toList();
+        if (!withoutMajority.isEmpty()) {
             reasons.add(
                     new Reason(
                             Verdict.AT_RISK,
-                            remedy(lacking, n)
+                            remedy(withoutMajority, n)
                                     + " With N = %s, no majority of the replicas is healthy in %s."
-                                            .formatted(n, count(lacking.size(), "partition"))));
+                                            .formatted(
+                                                    n,
+                                                    pluralize(
+                                                            withoutMajority.size(), "partition"))));
         }
     }
 
     /** Names the members that deprive the partitions of their majority. */
-    private static String remedy(List<Partition> lacking, int n) {
+    private static String remedy(List<Partition> withoutMajority, int n) {
         TreeSet<String> missing = new TreeSet<>();
-        for (Partition partition : lacking) {
+        for (Partition partition : withoutMajority) {
             partition.replicas().stream()
                     .limit(n)
                     .filter(partition.missing()::contains)
@@ -209,25 +220,28 @@ public record SafetyAssessment(
         };
     }
 
-    private static void judgeMember(
+    private static void checkMember(
             NodeId id,
-            MemberResponse<SafetyReport> answer,
+            MemberResponse<SafetyReport> response,
             List<Partition> partitions,
             List<Reason> reasons) {
         String name = id.value();
-        long held = partitions.stream().filter(one -> one.replicas().contains(name)).count();
-        SafetyReport report = answer.report();
+        long partitionCount =
+                partitions.stream()
+                        .filter(partition -> partition.replicas().contains(name))
+                        .count();
+        SafetyReport report = response.report();
         if (report != null) {
-            judgeReport(name, report, reasons);
-            judgeClock(
+            checkReport(name, report, reasons);
+            checkClock(
                     name, report.clock(), text -> reasons.add(new Reason(Verdict.DEGRADED, text)));
-        } else if (isMissing(answer)) {
+        } else if (isMissing(response)) {
             reasons.add(
                     new Reason(
-                            held > 0 ? Verdict.DEGRADED : Verdict.SAFE,
+                            partitionCount > 0 ? Verdict.DEGRADED : Verdict.SAFE,
                             name
                                     + " is unreachable. Restart it, or replace it. It stores a replica of "
-                                    + count(held, "partition")
+                                    + pluralize(partitionCount, "partition")
                                     + "."));
         } else {
             reasons.add(
@@ -237,45 +251,50 @@ public record SafetyAssessment(
                                     + " does not report its state. If it runs an older version, upgrade it."));
         }
         long unverified =
-                partitions.stream().filter(one -> one.unverified().contains(name)).count();
+                partitions.stream()
+                        .filter(partition -> partition.unverified().contains(name))
+                        .count();
         if (unverified > 0) {
             reasons.add(
                     new Reason(
                             Verdict.DEGRADED,
                             name
                                     + " may lack writes in "
-                                    + count(unverified, "partition")
+                                    + pluralize(unverified, "partition")
                                     + ". Wait for anti-entropy repair."));
         }
     }
 
-    private static void judgeReport(String name, SafetyReport report, List<Reason> reasons) {
-        Consumer<String> degraded = text -> reasons.add(new Reason(Verdict.DEGRADED, name + text));
+    private static void checkReport(String name, SafetyReport report, List<Reason> reasons) {
+        Consumer<String> reportDegraded =
+                text -> reasons.add(new Reason(Verdict.DEGRADED, name + text));
         if (!report.ready()) {
-            degraded.accept(" is starting or stopping. Wait for it.");
+            reportDegraded.accept(" is starting or stopping. Wait for it.");
         }
         if (!report.awaitedMembers().isEmpty()) {
-            degraded.accept(
+            reportDegraded.accept(
                     " runs on a copied data directory, and waits for "
                             + String.join(", ", report.awaitedMembers())
                             + " to confirm that it is current. Start those members, or see 'coterie trust --help'.");
         }
         if (!report.stoppedPartitions().isEmpty()) {
-            degraded.accept(" has a shard whose disk has failed. Check the disk, then restart it.");
+            reportDegraded.accept(
+                    " has a shard whose disk has failed. Check the disk, then restart it.");
         }
         if (report.divergedUpdates() > 0) {
-            degraded.accept(
+            reportDegraded.accept(
                     " rejected "
-                            + count(report.divergedUpdates(), "update")
+                            + pluralize(report.divergedUpdates(), "update")
                             + " that conflicted with its data. Keep its data directory, and report a bug.");
         }
         if (report.full()) {
-            degraded.accept(" has a full disk and rejects writes. Add disk space, or delete data.");
+            reportDegraded.accept(
+                    " has a full disk and rejects writes. Add disk space, or delete data.");
         }
         for (HintsDocument.Target hints : report.hints()) {
-            degraded.accept(
+            reportDegraded.accept(
                     " holds "
-                            + count(hints.hints(), "hint")
+                            + pluralize(hints.hints(), "hint")
                             + " for "
                             + hints.target()
                             + ". Delivery is automatic once that member accepts writes.");
@@ -287,25 +306,26 @@ public record SafetyAssessment(
                             Verdict.AT_RISK,
                             name
                                     + " finds too few replicas of the strong keys in "
-                                    + count(strong.lostPartitions(), "partition")
+                                    + pluralize(strong.lostPartitions(), "partition")
                                     + ". Bring back the lost disks, or see 'coterie accept-loss --help'."));
         } else if (strong.learningPartitions() > 0) {
-            degraded.accept(
+            reportDegraded.accept(
                     " is fetching the strong keys of "
-                            + count(strong.learningPartitions(), "partition")
+                            + pluralize(strong.learningPartitions(), "partition")
                             + ". Wait before you stop another node.");
         }
         if (strong.unrepairedKeys() > 0) {
-            degraded.accept(
+            reportDegraded.accept(
                     " could not repair "
-                            + count(strong.unrepairedKeys(), "strong key")
+                            + pluralize(strong.unrepairedKeys(), "strong key")
                             + ". Check that all members can reach each other.");
         }
     }
 
-    private static void judgeClock(String name, ClockStatus clock, Consumer<String> degraded) {
+    private static void checkClock(
+            String name, ClockStatus clock, Consumer<String> reportDegraded) {
         if (clock.missing() || clock.stale()) {
-            degraded.accept(
+            reportDegraded.accept(
                     name
                             + (clock.missing()
                                     ? " has no cluster time, so it rejects expiry and change feeds."
@@ -313,7 +333,7 @@ public record SafetyAssessment(
                             + " Check that most members are reachable, and that their clocks agree.");
         }
         if (clock.stepSeconds() != 0) {
-            degraded.accept(
+            reportDegraded.accept(
                     "Most clocks have stepped "
                             + (clock.stepSeconds() > 0 ? "forward" : "back")
                             + ", so values may expire late. If the clocks are wrong, correct them"
@@ -321,7 +341,7 @@ public record SafetyAssessment(
                             + " or restart the nodes one at a time.");
         }
         if (clock.offsetSeconds() != 0) {
-            degraded.accept(
+            reportDegraded.accept(
                     "The clock of %s is %s s %s the others. Check its time synchronisation."
                             .formatted(
                                     name,
@@ -330,14 +350,14 @@ public record SafetyAssessment(
         }
     }
 
-    private static String count(long number, String thing) {
-        return number + " " + thing + (number == 1 ? "" : "s");
+    private static String pluralize(long number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
     }
 
-    private static Node node(NodeId id, MemberResponse<SafetyReport> answer) {
-        SafetyReport report = answer.report();
+    private static Node node(NodeId id, MemberResponse<SafetyReport> response) {
+        SafetyReport report = response.report();
         return report == null
-                ? new Node(id.value(), answer.stateName(), List.of(), null)
-                : new Node(id.value(), answer.stateName(), report.hints(), report.antiEntropy());
+                ? new Node(id.value(), response.stateName(), List.of(), null)
+                : new Node(id.value(), response.stateName(), report.hints(), report.antiEntropy());
     }
 }

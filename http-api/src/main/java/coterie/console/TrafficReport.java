@@ -17,11 +17,11 @@ public record TrafficReport(
         long writes,
         long quorumFailures,
         long overloaded,
-        List<Within> latency) {
+        List<LatencyBucket> latency) {
 
     public static final MemberReports.Topic<TrafficReport> TOPIC =
             new MemberReports.Topic<>("load", TrafficReport.class);
 
     /** One bucket of a cumulative histogram. */
-    public record Within(double millis, long requests) {}
+    public record LatencyBucket(double millis, long requests) {}
 }

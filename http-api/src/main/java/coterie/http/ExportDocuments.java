@@ -18,7 +18,7 @@ public final class ExportDocuments {
         return ObjectDocument.toJson(
                 key,
                 ContextTokens.encode(key, siblings.context(), null),
-                MapDocument.shown(siblings));
+                MapDocument.clientView(siblings));
     }
 
     public static Map<String, Object> properties(BucketProperties properties) {

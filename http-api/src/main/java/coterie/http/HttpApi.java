@@ -12,7 +12,7 @@ import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.keys.RequestHeaders;
-import coterie.http.keys.StrongHeaders;
+import coterie.http.keys.StrongKeyHeaders;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ReportService;
@@ -41,8 +41,8 @@ public final class HttpApi {
                     HeaderValues.TIMEOUT_MS,
                     RequestHeaders.CONSISTENCY,
                     RequestHeaders.SESSION,
-                    StrongHeaders.REQUEST_ID,
-                    StrongHeaders.FENCE,
+                    StrongKeyHeaders.REQUEST_ID,
+                    StrongKeyHeaders.FENCING_TOKEN,
                     Expiry.TTL,
                     Expiry.EXPIRES);
 
@@ -57,7 +57,7 @@ public final class HttpApi {
      * @param maxValueBytes the maximum size of a value
      * @param spans the trace exporter, or null
      */
-    public record Parts(
+    public record Dependencies(
             KeyValueStore store,
             StrongKeys strong,
             ChangeFeeds feeds,
@@ -83,18 +83,18 @@ public final class HttpApi {
     }
 
     /** Returns an edge that serves every route. */
-    public static HttpEdge create(Vertx vertx, Parts parts) {
+    public static HttpEdge create(Vertx vertx, Dependencies dependencies) {
         HttpEdge edge =
                 new HttpEdge(
                         vertx,
-                        parts.cluster(),
-                        parts.limits(),
-                        parts.maxValueBytes(),
-                        parts.access(),
+                        dependencies.cluster(),
+                        dependencies.limits(),
+                        dependencies.maxValueBytes(),
+                        dependencies.access(),
                         HEADERS,
-                        parts.meters(),
-                        parts.spans());
-        new RouteTable(vertx, parts, edge).register();
+                        dependencies.meters(),
+                        dependencies.spans());
+        new RouteTable(vertx, dependencies, edge).register();
         return edge;
     }
 }

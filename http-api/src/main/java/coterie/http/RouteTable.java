@@ -13,8 +13,8 @@ import static coterie.http.edge.ApiOperation.STRONG_DELETE;
 import static coterie.http.edge.ApiOperation.STRONG_GET;
 import static coterie.http.edge.ApiOperation.STRONG_PUT;
 import static coterie.http.edge.ApiOperation.TRANSACTION;
-import static coterie.http.edge.RouterBuilder.Served.on;
-import static coterie.http.edge.RouterBuilder.Served.reads;
+import static coterie.http.edge.RouterBuilder.MethodBinding.on;
+import static coterie.http.edge.RouterBuilder.MethodBinding.onGetOrHead;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.PATCH;
@@ -33,7 +33,7 @@ import coterie.http.admin.MetadataProposer;
 import coterie.http.admin.NodeRoutes;
 import coterie.http.admin.RepairRoutes;
 import coterie.http.admin.ReportRoutes;
-import coterie.http.admin.StrongGauges;
+import coterie.http.admin.StrongKeyGauges;
 import coterie.http.admin.TokenRoutes;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
@@ -51,8 +51,8 @@ import coterie.http.keys.KeyRoutes;
 import coterie.http.keys.ListRoute;
 import coterie.http.keys.LockRoutes;
 import coterie.http.keys.PrefixDeleteRoute;
-import coterie.http.keys.StrongAdmission;
-import coterie.http.keys.StrongRoutes;
+import coterie.http.keys.StrongKeyAdmission;
+import coterie.http.keys.StrongKeyRoutes;
 import coterie.http.keys.TransactionRoutes;
 import coterie.http.keys.Watches;
 import coterie.replication.api.StrongRequest;
@@ -73,218 +73,263 @@ import java.util.function.Consumer;
 final class RouteTable {
 
     private final Vertx vertx;
-    private final HttpApi.Parts parts;
+    private final HttpApi.Dependencies dependencies;
     private final RequestMeter meter;
     private final RouterBuilder routes;
     private final AdmissionControl admission;
-    private final ListRoute list;
+    private final ListRoute listRoute;
     private final KeyOperations operations;
-    private final PrefixDeleteRoute prefixes;
-    private final MetadataProposer proposals;
+    private final PrefixDeleteRoute prefixDeletes;
+    private final MetadataProposer proposer;
     private final Watches watches;
 
-    RouteTable(Vertx vertx, HttpApi.Parts parts, HttpEdge edge) {
+    RouteTable(Vertx vertx, HttpApi.Dependencies dependencies, HttpEdge edge) {
         this.vertx = vertx;
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.meter = edge.meter();
         this.routes = edge.routes();
         this.admission = edge.admission();
-        this.list =
+        this.listRoute =
                 new ListRoute(
-                        parts.store(), parts.cluster(), admission, parts.limits().listingKeys());
-        this.operations = new KeyOperations(parts.store(), parts.cluster(), meter);
-        this.prefixes =
-                new PrefixDeleteRoute(operations, parts.strong(), list, admission, parts.gate());
-        this.watches = new Watches(parts.feeds(), parts.cluster(), admission, parts.gate());
-        this.proposals = new MetadataProposer(parts.cluster(), parts.changes());
+                        dependencies.store(),
+                        dependencies.cluster(),
+                        admission,
+                        dependencies.limits().listingKeys());
+        this.operations = new KeyOperations(dependencies.store(), dependencies.cluster(), meter);
+        this.prefixDeletes =
+                new PrefixDeleteRoute(
+                        operations,
+                        dependencies.strong(),
+                        listRoute,
+                        admission,
+                        dependencies.gate());
+        this.watches =
+                new Watches(
+                        dependencies.feeds(),
+                        dependencies.cluster(),
+                        admission,
+                        dependencies.gate());
+        this.proposer = new MetadataProposer(dependencies.cluster(), dependencies.changes());
     }
 
     void register() {
-        values();
-        strongKeys();
-        cluster();
-        node();
+        registerOrdinaryKeyRoutes();
+        registerStrongKeyRoutes();
+        registerClusterRoutes();
+        registerNodeRoutes();
     }
 
-    private void values() {
+    private void registerOrdinaryKeyRoutes() {
         KeyRoutes keys =
                 new KeyRoutes(
-                        operations, admission, watches, new ContentReader(parts.maxValueBytes()));
+                        operations,
+                        admission,
+                        watches,
+                        new ContentReader(dependencies.maxValueBytes()));
         routes.at(
                 "/v1/kv/{bucket}/{key}",
-                reads(ApiOperation.GET, whileOpen(keys::get)),
-                on(PUT, ApiOperation.PUT, withExpiry(keys::put)),
-                on(POST, ApiOperation.UPDATE, whileOpen(keys::post)),
-                on(PATCH, ApiOperation.PUT, withExpiry(keys::touch)),
-                on(DELETE, ApiOperation.DELETE, whileOpen(keys::delete)));
-        routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whileOpen(keys::get)));
+                onGetOrHead(ApiOperation.GET, whenReady(keys::get)),
+                on(PUT, ApiOperation.PUT, whenReadyAllowingExpiry(keys::put)),
+                on(POST, ApiOperation.UPDATE, whenReady(keys::post)),
+                on(PATCH, ApiOperation.PUT, whenReadyAllowingExpiry(keys::touch)),
+                on(DELETE, ApiOperation.DELETE, whenReady(keys::delete)));
+        routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whenReady(keys::get)));
         routes.at(
                 "/v1/kv/{bucket}",
-                reads(LIST, whileOpen(list::list)),
-                on(DELETE, ApiOperation.PREFIX_DELETE, whileOpen(prefixes::deleteOrdinary)));
+                onGetOrHead(LIST, whenReady(listRoute::list)),
+                on(DELETE, ApiOperation.PREFIX_DELETE, whenReady(prefixDeletes::deleteOrdinary)));
         BatchRoute batches =
-                new BatchRoute(operations, admission, parts.gate(), parts.maxValueBytes());
-        routes.at("/v1/batch", on(POST, ApiOperation.BATCH, whileOpen(bare(batches::post))));
-        ChangesRoute changes = new ChangesRoute(watches, parts.meters());
-        routes.at("/v1/changes/{bucket}", on(GET, ApiOperation.CHANGES, whileOpen(changes::get)));
+                new BatchRoute(
+                        operations, admission, dependencies.gate(), dependencies.maxValueBytes());
+        routes.at(
+                "/v1/batch",
+                on(POST, ApiOperation.BATCH, whenReady(withoutQueryParameters(batches::post))));
+        ChangesRoute changes = new ChangesRoute(watches, dependencies.meters());
+        routes.at("/v1/changes/{bucket}", on(GET, ApiOperation.CHANGES, whenReady(changes::get)));
     }
 
-    private void strongKeys() {
-        int valueBytes = Math.min(parts.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES);
-        StrongAdmission fenced =
-                new StrongAdmission(admission, new FencingTokenValidator(parts.strong()));
-        StrongRoutes strong =
-                new StrongRoutes(
-                        parts.strong(),
-                        parts.cluster(),
-                        list,
+    private void registerStrongKeyRoutes() {
+        int maxValueBytes = Math.min(dependencies.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES);
+        StrongKeyAdmission strongAdmission =
+                new StrongKeyAdmission(admission, new FencingTokenValidator(dependencies.strong()));
+        StrongKeyRoutes strong =
+                new StrongKeyRoutes(
+                        dependencies.strong(),
+                        dependencies.cluster(),
+                        listRoute,
                         meter,
-                        fenced,
+                        strongAdmission,
                         watches,
-                        new ContentReader(valueBytes));
+                        new ContentReader(maxValueBytes));
         routes.at(
                 "/v1/strong/{bucket}/{key}",
-                reads(STRONG_GET, whileOpen(strong::get)),
-                on(PUT, STRONG_PUT, withExpiry(strong::put)),
-                on(PATCH, STRONG_PUT, withExpiry(strong::touch)),
-                on(DELETE, STRONG_DELETE, whileOpen(strong::delete)));
+                onGetOrHead(STRONG_GET, whenReady(strong::get)),
+                on(PUT, STRONG_PUT, whenReadyAllowingExpiry(strong::put)),
+                on(PATCH, STRONG_PUT, whenReadyAllowingExpiry(strong::touch)),
+                on(DELETE, STRONG_DELETE, whenReady(strong::delete)));
         routes.at(
                 "/v1/strong/{bucket}",
-                reads(LIST, whileOpen(strong::list)),
-                on(DELETE, ApiOperation.PREFIX_DELETE, whileOpen(prefixes::deleteStrong)));
+                onGetOrHead(LIST, whenReady(strong::list)),
+                on(DELETE, ApiOperation.PREFIX_DELETE, whenReady(prefixDeletes::deleteStrong)));
 
-        TransactionRoutes several =
-                new TransactionRoutes(parts.strong(), parts.cluster(), meter, fenced, valueBytes);
-        routes.at("/v1/transactions/{id}", on(PUT, TRANSACTION, whileOpen(several::transact)));
-        routes.at("/v1/snapshot", on(POST, SNAPSHOT, whileOpen(several::snapshot)));
+        TransactionRoutes transactions =
+                new TransactionRoutes(
+                        dependencies.strong(),
+                        dependencies.cluster(),
+                        meter,
+                        strongAdmission,
+                        maxValueBytes);
+        routes.at("/v1/transactions/{id}", on(PUT, TRANSACTION, whenReady(transactions::transact)));
+        routes.at("/v1/snapshot", on(POST, SNAPSHOT, whenReady(transactions::snapshot)));
 
         LockRoutes locks =
-                new LockRoutes(new LockLoop(vertx, parts.strong()), meter, admission, parts.gate());
+                new LockRoutes(
+                        new LockLoop(vertx, dependencies.strong()),
+                        meter,
+                        admission,
+                        dependencies.gate());
         routes.at(
                 "/v1/locks/{name}",
-                on(GET, LOCK_GET, whileOpen(locks::show)),
-                on(POST, LOCK, whileOpen(locks::take)),
-                on(PUT, LOCK, whileOpen(locks::renew)),
-                on(DELETE, LOCK, whileOpen(locks::release)));
+                on(GET, LOCK_GET, whenReady(locks::show)),
+                on(POST, LOCK, whenReady(locks::acquire)),
+                on(PUT, LOCK, whenReady(locks::renew)),
+                on(DELETE, LOCK, whenReady(locks::release)));
     }
 
-    private void cluster() {
-        BucketRoutes buckets = new BucketRoutes(parts.cluster(), proposals);
+    private void registerClusterRoutes() {
+        BucketRoutes buckets = new BucketRoutes(dependencies.cluster(), proposer);
         routes.at(
                 "/v1/buckets/{bucket}",
-                reads(BUCKET_GET, buckets::get),
-                on(PUT, BUCKET_PUT, whileOpen(buckets::put)),
-                on(DELETE, ApiOperation.BUCKET_DELETE, whileOpen(buckets::delete)));
+                onGetOrHead(BUCKET_GET, buckets::get),
+                on(PUT, BUCKET_PUT, whenReady(buckets::put)),
+                on(DELETE, ApiOperation.BUCKET_DELETE, whenReady(buckets::delete)));
 
-        ChangeProgress progress = new ChangeProgress(parts.cluster(), System::nanoTime);
-        progress.show(parts.meters());
+        ChangeProgress progress = new ChangeProgress(dependencies.cluster(), System::nanoTime);
+        progress.registerMetrics(dependencies.meters());
         ClusterRoutes cluster =
                 new ClusterRoutes(
-                        parts.cluster(),
-                        parts.changes(),
-                        parts.clusterId(),
-                        parts.addresses(),
+                        dependencies.cluster(),
+                        dependencies.changes(),
+                        dependencies.clusterId(),
+                        dependencies.addresses(),
                         progress);
-        routes.at("/v1/cluster", reads(STATUS, bare(cluster::status)));
-        routes.at("/v1/cluster/ring", reads(STATUS, bare(cluster::ring)));
-        routes.at("/v1/cluster/preference-list", reads(STATUS, cluster::preferenceList));
+        routes.at("/v1/cluster", onGetOrHead(STATUS, withoutQueryParameters(cluster::status)));
+        routes.at("/v1/cluster/ring", onGetOrHead(STATUS, withoutQueryParameters(cluster::ring)));
+        routes.at("/v1/cluster/preference-list", onGetOrHead(STATUS, cluster::preferenceList));
 
-        MemberRoutes members = new MemberRoutes(parts.cluster(), proposals, parts.status());
-        routes.at("/v1/cluster/members/{id}", on(PATCH, ADMIN, whileOpen(members::patch)));
-        routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, whileOpen(members::leave)));
-        routes.at("/v1/cluster/members/{id}/remove", on(POST, ADMIN, whileOpen(members::remove)));
-        routes.at("/v1/cluster/members/{id}/replace", on(POST, ADMIN, whileOpen(members::replace)));
-        routes.at("/v1/cluster/members/{id}/trust", on(POST, ADMIN, members::trust));
-        routes.at("/v1/cluster/cancel", on(POST, ADMIN, whileOpen(members::cancel)));
-        routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whileOpen(members::acceptLoss)));
+        MemberRoutes members =
+                new MemberRoutes(dependencies.cluster(), proposer, dependencies.status());
+        routes.at("/v1/cluster/members/{id}", on(PATCH, ADMIN, whenReady(members::patch)));
+        routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, whenReady(members::leave)));
+        routes.at("/v1/cluster/members/{id}/remove", on(POST, ADMIN, whenReady(members::remove)));
+        routes.at("/v1/cluster/members/{id}/replace", on(POST, ADMIN, whenReady(members::replace)));
+        routes.at("/v1/cluster/members/{id}/trust", on(POST, ADMIN, members::trustCopiedDirectory));
+        routes.at("/v1/cluster/cancel", on(POST, ADMIN, whenReady(members::cancel)));
+        routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whenReady(members::acceptLoss)));
 
-        TokenRoutes tokens = new TokenRoutes(parts.cluster(), proposals, parts.access());
-        routes.at("/v1/caller", on(GET, STATUS, bare(TokenRoutes::caller)));
-        routes.at("/v1/caller/access-key", on(GET, STATUS, bare(tokens::accessKey)));
-        routes.at("/v1/tokens", on(GET, ADMIN, bare(tokens::list)));
+        TokenRoutes tokens =
+                new TokenRoutes(dependencies.cluster(), proposer, dependencies.access());
+        routes.at("/v1/caller", on(GET, STATUS, withoutQueryParameters(TokenRoutes::caller)));
+        routes.at(
+                "/v1/caller/access-key",
+                on(GET, STATUS, withoutQueryParameters(tokens::accessKey)));
+        routes.at("/v1/tokens", on(GET, ADMIN, withoutQueryParameters(tokens::list)));
         routes.at(
                 "/v1/tokens/{id}",
-                on(PUT, ADMIN, whileOpen(tokens::create)),
-                on(DELETE, ADMIN, whileOpen(tokens::revoke)));
-        routes.at("/v1/tokens/{id}/rotate", on(POST, ADMIN, whileOpen(tokens::rotate)));
-        routes.at("/v1/tokens/{id}/previous", on(DELETE, ADMIN, whileOpen(tokens::revokePrevious)));
+                on(PUT, ADMIN, whenReady(tokens::create)),
+                on(DELETE, ADMIN, whenReady(tokens::revoke)));
+        routes.at("/v1/tokens/{id}/rotate", on(POST, ADMIN, whenReady(tokens::rotate)));
+        routes.at("/v1/tokens/{id}/previous", on(DELETE, ADMIN, whenReady(tokens::revokePrevious)));
     }
 
-    private void node() {
-        RepairRoutes repair = new RepairRoutes(parts.cluster(), parts.repair(), parts.meters());
-        repair.show(parts.meters());
+    private void registerNodeRoutes() {
+        RepairRoutes repair =
+                new RepairRoutes(
+                        dependencies.cluster(), dependencies.repair(), dependencies.meters());
+        repair.registerMetrics(dependencies.meters());
         routes.at(
                 "/v1/anti-entropy",
-                reads(STATUS, bare(repair::antiEntropy)),
-                on(POST, ADMIN, bare(repair::startRound)));
-        routes.at("/v1/hints", reads(STATUS, bare(repair::hints)));
+                onGetOrHead(STATUS, withoutQueryParameters(repair::antiEntropy)),
+                on(POST, ADMIN, withoutQueryParameters(repair::startRound)));
+        routes.at("/v1/hints", onGetOrHead(STATUS, withoutQueryParameters(repair::hints)));
 
-        BackupRoutes backups = new BackupRoutes(parts.backups(), parts.meters());
-        routes.at("/v1/node/backup", on(GET, ADMIN, whileOpen(bare(backups::backup))));
-        routes.at("/v1/node/buckets", on(GET, ADMIN, whileOpen(bare(backups::buckets))));
-        routes.at("/v1/node/horizon", on(GET, STATUS, whileOpen(bare(backups::horizon))));
+        BackupRoutes backups = new BackupRoutes(dependencies.backups(), dependencies.meters());
+        routes.at(
+                "/v1/node/backup",
+                on(GET, ADMIN, whenReady(withoutQueryParameters(backups::backup))));
+        routes.at(
+                "/v1/node/buckets",
+                on(GET, ADMIN, whenReady(withoutQueryParameters(backups::buckets))));
+        routes.at(
+                "/v1/node/horizon",
+                on(GET, STATUS, whenReady(withoutQueryParameters(backups::restoreConstraints))));
 
         NodeRoutes node =
                 new NodeRoutes(
-                        parts.cluster().self(),
-                        parts.status(),
+                        dependencies.cluster().self(),
+                        dependencies.status(),
                         repair,
-                        new StrongGauges(parts.cluster(), parts.strong()),
-                        parts.gate(),
+                        new StrongKeyGauges(dependencies.cluster(), dependencies.strong()),
+                        dependencies.gate(),
                         meter,
-                        parts.registry());
-        routes.at("/v1/node", reads(STATUS, bare(node::node)));
+                        dependencies.registry());
+        routes.at("/v1/node", onGetOrHead(STATUS, withoutQueryParameters(node::node)));
         routes.at(
                 "/v1/node/compaction",
-                reads(STATUS, bare(node::compaction)),
-                on(POST, ADMIN, whileOpen(bare(node::startCompaction))));
-        routes.at("/metrics", reads(STATUS, bare(node::metrics)));
-        routes.at("/health/live", reads(OTHER, bare(node::live)));
-        routes.at("/health/ready", reads(OTHER, bare(node::ready)));
+                onGetOrHead(STATUS, withoutQueryParameters(node::compaction)),
+                on(POST, ADMIN, whenReady(withoutQueryParameters(node::startCompaction))));
+        routes.at("/metrics", onGetOrHead(STATUS, withoutQueryParameters(node::metrics)));
+        routes.at("/health/live", onGetOrHead(OTHER, withoutQueryParameters(node::live)));
+        routes.at("/health/ready", onGetOrHead(OTHER, withoutQueryParameters(node::ready)));
 
         byte[] openApi = openApi();
         routes.at(
                 "/openapi.json",
-                reads(OTHER, bare(exchange -> exchange.end(200, HttpExchange.JSON_TYPE, openApi))));
-        console(repair);
+                onGetOrHead(
+                        OTHER,
+                        withoutQueryParameters(
+                                exchange -> exchange.end(200, HttpExchange.JSON_TYPE, openApi))));
+        registerConsoleRoutes(repair);
     }
 
-    private void console(RepairRoutes repair) {
-        MemberReports members = new MemberReports(parts.reports(), parts.cluster());
+    private void registerConsoleRoutes(RepairRoutes repair) {
+        MemberReports members = new MemberReports(dependencies.reports(), dependencies.cluster());
         new LocalReports(
                         vertx,
-                        parts.cluster(),
-                        parts.status(),
-                        parts.repair(),
-                        parts.strong(),
-                        parts.backups(),
-                        parts.samples(),
-                        parts.gate(),
+                        dependencies.cluster(),
+                        dependencies.status(),
+                        dependencies.repair(),
+                        dependencies.strong(),
+                        dependencies.backups(),
+                        dependencies.samples(),
+                        dependencies.gate(),
                         meter,
                         repair)
-                .offerTo(members);
+                .registerWith(members);
         ReportRoutes reports =
                 new ReportRoutes(
-                        parts.cluster(), members, vertx.createSharedWorkerExecutor("reports", 1));
-        routes.at("/v1/cluster/safety", on(GET, STATUS, bare(reports::safety)));
-        routes.at("/v1/cluster/load", on(GET, STATUS, bare(reports::load)));
-        routes.at("/v1/cluster/storage", on(GET, STATUS, bare(reports::storage)));
-        routes.at("/v1/buckets", on(GET, STATUS, bare(reports::buckets)));
+                        dependencies.cluster(),
+                        members,
+                        vertx.createSharedWorkerExecutor("reports", 1));
+        routes.at("/v1/cluster/safety", on(GET, STATUS, withoutQueryParameters(reports::safety)));
+        routes.at("/v1/cluster/load", on(GET, STATUS, withoutQueryParameters(reports::load)));
+        routes.at("/v1/cluster/storage", on(GET, STATUS, withoutQueryParameters(reports::storage)));
+        routes.at("/v1/buckets", on(GET, STATUS, withoutQueryParameters(reports::buckets)));
         routes.at("/v1/advice", on(GET, STATUS, reports::advice));
-        routes.at("/", reads(OTHER, ConsoleRoutes::file));
-        routes.at("/console/{id}", reads(OTHER, ConsoleRoutes::file));
+        routes.at("/", onGetOrHead(OTHER, ConsoleRoutes::file));
+        routes.at("/console/{id}", onGetOrHead(OTHER, ConsoleRoutes::file));
     }
 
-    private RouterBuilder.Endpoint whileOpen(RouterBuilder.Endpoint endpoint) {
-        return withExpiry((exchange, target) -> {
-            Expiry.reject(exchange.headers());
+    private RouterBuilder.Endpoint whenReady(RouterBuilder.Endpoint endpoint) {
+        return whenReadyAllowingExpiry((exchange, target) -> {
+            Expiry.rejectHeaders(exchange.headers());
             endpoint.serve(exchange, target);
         });
     }
 
-    /** As {@link #whileOpen}, for an endpoint that reads the expiry headers. */
-    private RouterBuilder.Endpoint withExpiry(RouterBuilder.Endpoint endpoint) {
-        ReadinessGate gate = parts.gate();
+    /** As {@link #whenReady}, for an endpoint that reads the expiry headers. */
+    private RouterBuilder.Endpoint whenReadyAllowingExpiry(RouterBuilder.Endpoint endpoint) {
+        ReadinessGate gate = dependencies.gate();
         return (exchange, target) -> {
             gate.requireOpen(exchange);
             endpoint.serve(exchange, target);
@@ -292,9 +337,9 @@ final class RouteTable {
     }
 
     /** An endpoint that knows no query parameters. */
-    private static RouterBuilder.Endpoint bare(Consumer<HttpExchange> endpoint) {
+    private static RouterBuilder.Endpoint withoutQueryParameters(Consumer<HttpExchange> endpoint) {
         return (exchange, target) -> {
-            target.parameters(Set.of());
+            target.parseAllowedParameters(Set.of());
             endpoint.accept(exchange);
         };
     }

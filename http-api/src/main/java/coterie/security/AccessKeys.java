@@ -28,17 +28,18 @@ public record AccessKeys(Secrets masterKeys) {
     }
 
     /** One secret for each master key, or none if the credential has no token. */
-    public List<String> secrets(Credential stored) {
-        return stored.hash().isEmpty()
+    public List<String> secrets(Credential credential) {
+        return credential.hash().isEmpty()
                 ? List.of()
-                : masterKeys.lines().stream().map(key -> derive(key, stored)).toList();
+                : masterKeys.lines().stream().map(key -> derive(key, credential)).toList();
     }
 
-    private static String derive(String masterKey, Credential stored) {
+    private static String derive(String masterKey, Credential credential) {
         try {
             Mac mac = Mac.getInstance(HMAC);
             mac.init(new SecretKeySpec(masterKey.getBytes(UTF_8), HMAC));
-            byte[] secret = mac.doFinal((stored.name() + "\n" + stored.hash()).getBytes(UTF_8));
+            byte[] secret =
+                    mac.doFinal((credential.name() + "\n" + credential.hash()).getBytes(UTF_8));
             return Base64.getEncoder().encodeToString(secret);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every JDK has " + HMAC, e);

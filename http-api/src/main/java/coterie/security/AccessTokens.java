@@ -28,13 +28,13 @@ public final class AccessTokens {
 
     /** Whether a token matches its credential. */
     public enum Verdict {
-        RIGHT,
-        WRONG,
+        VALID,
+        INVALID,
         UNCHECKED
     }
 
     /** By the bcrypt hash, so a name that is given again knows nothing of its earlier token. */
-    private final Cache<String, byte[]> passed =
+    private final Cache<String, byte[]> verifiedDigests =
             Caffeine.newBuilder()
                     .executor(Runnable::run)
                     .maximumSize(2L * ClusterMetadata.MAX_CREDENTIALS)
@@ -53,8 +53,10 @@ public final class AccessTokens {
 
     /** Empty where the text has not the form of a token. */
     public static String nameOf(String token) {
-        int dot = token.length() - SECRET_LENGTH - 1;
-        return dot > 0 && token.charAt(dot) == '.' ? token.substring(0, dot) : "";
+        int periodIndex = token.length() - SECRET_LENGTH - 1;
+        return periodIndex > 0 && token.charAt(periodIndex) == '.'
+                ? token.substring(0, periodIndex)
+                : "";
     }
 
     private static String secretOf(String token) {
@@ -62,24 +64,26 @@ public final class AccessTokens {
     }
 
     /** Judges without bcrypt, where that can be. */
-    public Verdict recall(Credential named, String token) {
-        if (named.hash().isEmpty()) {
-            return Verdict.WRONG;
+    public Verdict checkCached(Credential credential, String token) {
+        if (credential.hash().isEmpty()) {
+            return Verdict.INVALID;
         }
-        byte[] known = passed.getIfPresent(named.hash());
-        if (known == null) {
+        byte[] verifiedDigest = verifiedDigests.getIfPresent(credential.hash());
+        if (verifiedDigest == null) {
             return Verdict.UNCHECKED;
         }
-        return MessageDigest.isEqual(known, digest(token)) ? Verdict.RIGHT : Verdict.WRONG;
+        return MessageDigest.isEqual(verifiedDigest, digest(token))
+                ? Verdict.VALID
+                : Verdict.INVALID;
     }
 
     /** Judges by bcrypt, which blocks. */
-    public Verdict check(Credential named, String token) {
-        if (!BCrypt.checkpw(secretOf(token), named.hash())) {
-            return Verdict.WRONG;
+    public Verdict checkWithBcrypt(Credential credential, String token) {
+        if (!BCrypt.checkpw(secretOf(token), credential.hash())) {
+            return Verdict.INVALID;
         }
-        passed.put(named.hash(), digest(token));
-        return Verdict.RIGHT;
+        verifiedDigests.put(credential.hash(), digest(token));
+        return Verdict.VALID;
     }
 
     private static byte[] digest(String token) {

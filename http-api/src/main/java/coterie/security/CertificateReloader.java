@@ -24,58 +24,58 @@ public final class CertificateReloader {
 
     private final Certificates.Source source;
     private final NodeId node;
-    private volatile Certificates present;
-    private volatile PeerAuthenticator.Tls forPeers;
-    private String inUse;
-    private String lastTrouble = "";
+    private volatile Certificates current;
+    private volatile PeerAuthenticator.Tls peerTls;
+    private String loadedContents;
+    private String lastError = "";
 
     public CertificateReloader(Certificates.Source source, NodeId node) throws IOException {
         this.source = source;
         this.node = node;
-        this.inUse = contents();
-        this.present = Certificates.read(source, node);
-        this.forPeers = present.forPeers();
+        this.loadedContents = contents();
+        this.current = Certificates.read(source, node);
+        this.peerTls = current.forPeers();
     }
 
-    public Certificates present() {
-        return present;
+    public Certificates current() {
+        return current;
     }
 
     public PeerAuthenticator.Tls forPeers() {
-        return forPeers;
+        return peerTls;
     }
 
     /** Reads the files, which may block, and returns whether other certificates are in use now. */
-    public synchronized boolean renew() {
+    public synchronized boolean reload() {
         try {
-            String found = contents();
-            if (found.equals(inUse)) {
+            String newContents = contents();
+            if (newContents.equals(loadedContents)) {
                 return false;
             }
-            Certificates next = Certificates.read(source, node);
-            forPeers = next.forPeers();
-            present = next;
-            inUse = found;
-            lastTrouble = "";
-            LOG.info("new connections use a certificate that expires at {}", next.expiry());
+            Certificates reloaded = Certificates.read(source, node);
+            peerTls = reloaded.forPeers();
+            current = reloaded;
+            loadedContents = newContents;
+            lastError = "";
+            LOG.info("new connections use a certificate that expires at {}", reloaded.expiry());
             return true;
         } catch (IOException e) {
-            if (!lastTrouble.equals(e.toString())) {
-                lastTrouble = e.toString();
+            if (!lastError.equals(e.toString())) {
+                lastError = e.toString();
                 LOG.warn(
                         "{} were not loaded, and the previous certificates remain in use: {}",
                         source.files(),
-                        lastTrouble);
+                        lastError);
             }
             return false;
         }
     }
 
     private String contents() throws IOException {
-        StringBuilder all = new StringBuilder();
+        StringBuilder combined = new StringBuilder();
         for (Path file : source.files()) {
-            all.append(Files.readString(file, ISO_8859_1));
+            combined.append(Files.readString(file, ISO_8859_1));
         }
-        return all.toString();
+        return combined.toString();
     }
 }

@@ -25,14 +25,15 @@ import org.jspecify.annotations.Nullable;
  * A node's certificates and trusted CAs, as loaded from their files at one point in time.
  *
  * @param expiry the earlier expiry, if the client port has its own certificate
- * @param clients trusts the CAs of client certificates; null if client certificates are not used
+ * @param clientTrust trusts the CAs of client certificates; null if client certificates are not
+ *     used
  */
 public record Certificates(
         Instant expiry,
-        KeyManagerFactory keys,
+        KeyManagerFactory peerKeys,
         KeyManagerFactory httpKeys,
-        TrustManagerFactory peers,
-        @Nullable TrustManagerFactory clients,
+        TrustManagerFactory peerTrust,
+        @Nullable TrustManagerFactory clientTrust,
         List<String> protocols) {
 
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
@@ -66,19 +67,19 @@ public record Certificates(
      * @throws IOException saying why the node cannot use them
      */
     public static Certificates read(Source source, NodeId node) throws IOException {
-        List<X509Certificate> chain = Pem.chain(Pem.certificates(source.cert()));
-        if (!PeerAuthenticator.names(chain.getFirst(), node)) {
+        List<X509Certificate> chain = Pem.sortIntoChain(Pem.certificates(source.cert()));
+        if (!PeerAuthenticator.isIssuedFor(chain.getFirst(), node)) {
             throw new IOException(
                     "it names "
                             + PeerAuthenticator.namesOf(chain.getFirst())
                             + ", but must have %1$s, %1$s.DOMAIN or *.DOMAIN".formatted(node)
                             + " as its CN or as a DNS name");
         }
-        TrustManagerFactory peers = Pem.authorities(source.ca());
+        TrustManagerFactory peerTrust = Pem.trustManagers(source.ca());
         try {
-            X509TrustManager trust = (X509TrustManager) peers.getTrustManagers()[0];
+            X509TrustManager trust = (X509TrustManager) peerTrust.getTrustManagers()[0];
             chain.getFirst().checkValidity();
-            requireBothUsages(chain.getFirst());
+            requireServerAndClientAuthUsage(chain.getFirst());
             trust.checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
             trust.checkClientTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
         } catch (CertificateException e) {
@@ -91,23 +92,23 @@ public record Certificates(
         }
         Path clientCa = source.clientCa();
         if (clientCa != null) {
-            rejectCommonAuthority(source.ca(), clientCa);
+            rejectSharedCa(source.ca(), clientCa);
         }
-        List<X509Certificate> http = Pem.chain(Pem.certificates(source.httpCert()));
+        List<X509Certificate> httpChain = Pem.sortIntoChain(Pem.certificates(source.httpCert()));
         return new Certificates(
                 Collections.min(
                                 List.of(
                                         chain.getFirst().getNotAfter(),
-                                        http.getFirst().getNotAfter()))
+                                        httpChain.getFirst().getNotAfter()))
                         .toInstant(),
-                Pem.keys(chain, source.key()),
-                Pem.keys(http, source.httpKey()),
-                peers,
-                clientCa == null ? null : Pem.authorities(clientCa),
+                Pem.keyManagers(chain, source.key()),
+                Pem.keyManagers(httpChain, source.httpKey()),
+                peerTrust,
+                clientCa == null ? null : Pem.trustManagers(clientCa),
                 source.protocols());
     }
 
-    private static void requireBothUsages(X509Certificate certificate)
+    private static void requireServerAndClientAuthUsage(X509Certificate certificate)
             throws IOException, CertificateException {
         List<String> usages = certificate.getExtendedKeyUsage();
         if (usages != null
@@ -121,11 +122,11 @@ public record Certificates(
         }
     }
 
-    private static void rejectCommonAuthority(Path ca, Path clientCa) throws IOException {
-        for (X509Certificate ofClients : Pem.certificates(clientCa)) {
-            for (X509Certificate ofPeers : Pem.certificates(ca)) {
-                if (ofPeers.getPublicKey().equals(ofClients.getPublicKey())
-                        || Pem.hasSigned(ofPeers, ofClients)) {
+    private static void rejectSharedCa(Path ca, Path clientCa) throws IOException {
+        for (X509Certificate clientCaCert : Pem.certificates(clientCa)) {
+            for (X509Certificate peerCaCert : Pem.certificates(ca)) {
+                if (peerCaCert.getPublicKey().equals(clientCaCert.getPublicKey())
+                        || Pem.hasSigned(peerCaCert, clientCaCert)) {
                     throw new IOException(
                             ca
                                     + " trusts the CA in "
@@ -138,7 +139,7 @@ public record Certificates(
 
     /** For connections between nodes. */
     public PeerAuthenticator.Tls forPeers() throws SSLException {
-        return PeerAuthenticator.Tls.of(keys, peers, protocols);
+        return PeerAuthenticator.Tls.of(peerKeys, peerTrust, protocols);
     }
 
     /** For the clients' port. A client without a certificate may still bring a token. */
@@ -148,9 +149,9 @@ public record Certificates(
                         .setKeyCertOptions(KeyCertOptions.wrap(httpKeys))
                         .setEnabledSecureTransportProtocols(Set.copyOf(protocols))
                         .setUseAlpn(true);
-        return clients == null
+        return clientTrust == null
                 ? options
-                : options.setTrustOptions(TrustOptions.wrap(clients))
+                : options.setTrustOptions(TrustOptions.wrap(clientTrust))
                         .setClientAuth(ClientAuth.REQUEST);
     }
 }

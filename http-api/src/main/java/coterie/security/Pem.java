@@ -61,17 +61,17 @@ public final class Pem {
                                 .map(block -> block.group() + "\n")
                                 .collect(Collectors.joining());
         try {
-            List<X509Certificate> all =
+            List<X509Certificate> certificates =
                     CertificateFactory.getInstance("X.509")
                             .generateCertificates(
                                     new ByteArrayInputStream(encoded.getBytes(ISO_8859_1)))
                             .stream()
                             .map(X509Certificate.class::cast)
                             .toList();
-            if (all.isEmpty()) {
+            if (certificates.isEmpty()) {
                 throw new IOException("it contains no certificate");
             }
-            return all;
+            return certificates;
         } catch (CertificateException e) {
             throw new IOException(
                     "it contains something other than PEM certificates; convert a PKCS #12 file with"
@@ -81,22 +81,27 @@ public final class Pem {
     }
 
     /** The certificates in the order of TLS: each before its issuer. */
-    static List<X509Certificate> chain(List<X509Certificate> certificates) {
-        List<X509Certificate> rest = new ArrayList<>(certificates.stream().distinct().toList());
+    static List<X509Certificate> sortIntoChain(List<X509Certificate> certificates) {
+        List<X509Certificate> remaining =
+                new ArrayList<>(certificates.stream().distinct().toList());
         List<X509Certificate> chain = new ArrayList<>();
-        while (!rest.isEmpty()) {
+        while (!remaining.isEmpty()) {
             X509Certificate next =
-                    rest.stream()
-                            .min(Comparator.comparing(one -> isIssuerOfAnother(one, rest)))
+                    remaining.stream()
+                            .min(
+                                    Comparator.comparing(
+                                            candidate -> isIssuerOfAnother(candidate, remaining)))
                             .orElseThrow();
             chain.add(next);
-            rest.remove(next);
+            remaining.remove(next);
         }
         return chain;
     }
 
-    private static boolean isIssuerOfAnother(X509Certificate issuer, List<X509Certificate> all) {
-        return all.stream().anyMatch(other -> !other.equals(issuer) && hasSigned(issuer, other));
+    private static boolean isIssuerOfAnother(
+            X509Certificate issuer, List<X509Certificate> certificates) {
+        return certificates.stream()
+                .anyMatch(other -> !other.equals(issuer) && hasSigned(issuer, other));
     }
 
     static boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
@@ -109,12 +114,12 @@ public final class Pem {
     }
 
     /** What trusts the authorities of a file, and no others. */
-    public static TrustManagerFactory authorities(Path file) throws IOException {
+    public static TrustManagerFactory trustManagers(Path file) throws IOException {
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, null);
-            for (X509Certificate authority : certificates(file)) {
-                store.setCertificateEntry("authority-" + store.size(), authority);
+            for (X509Certificate ca : certificates(file)) {
+                store.setCertificateEntry("authority-" + store.size(), ca);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(store);
@@ -125,9 +130,9 @@ public final class Pem {
     }
 
     /** A chain of certificates, in any order, with the private key of its leaf. */
-    public static KeyManagerFactory keys(List<X509Certificate> certificates, Path keyFile)
+    public static KeyManagerFactory keyManagers(List<X509Certificate> certificates, Path keyFile)
             throws IOException {
-        List<X509Certificate> chain = chain(certificates);
+        List<X509Certificate> chain = sortIntoChain(certificates);
         PrivateKey key = key(keyFile);
         if (!isKeyOf(chain.getFirst(), key)) {
             throw new IOException(
@@ -152,7 +157,7 @@ public final class Pem {
         MatchResult block =
                 BLOCK.matcher(Files.readString(file, ISO_8859_1))
                         .results()
-                        .filter(one -> one.group(1).endsWith("PRIVATE KEY"))
+                        .filter(candidate -> candidate.group(1).endsWith("PRIVATE KEY"))
                         .findFirst()
                         .orElseThrow(() -> new IOException("it contains no private key in PEM"));
         if (block.group(1).startsWith("ENCRYPTED") || block.group(2).contains(",ENCRYPTED")) {
@@ -179,9 +184,9 @@ public final class Pem {
     }
 
     private static boolean isKeyOf(X509Certificate certificate, PrivateKey key) throws IOException {
-        if (key instanceof RSAKey own) {
-            return certificate.getPublicKey() instanceof RSAKey certified
-                    && certified.getModulus().equals(own.getModulus());
+        if (key instanceof RSAKey privateKey) {
+            return certificate.getPublicKey() instanceof RSAKey publicKey
+                    && publicKey.getModulus().equals(privateKey.getModulus());
         }
         if (!key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())) {
             return false;

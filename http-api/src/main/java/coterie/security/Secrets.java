@@ -48,12 +48,12 @@ public record Secrets(List<String> lines) {
     /**
      * Whether the text is one of them; the time that this takes tells nothing of how near it is.
      */
-    public boolean include(String text) {
-        boolean isOne = false;
+    public boolean contains(String text) {
+        boolean matches = false;
         for (String line : lines) {
-            isOne |= MessageDigest.isEqual(text.getBytes(UTF_8), line.getBytes(UTF_8));
+            matches |= MessageDigest.isEqual(text.getBytes(UTF_8), line.getBytes(UTF_8));
         }
-        return isOne;
+        return matches;
     }
 
     public boolean isEmpty() {

@@ -21,7 +21,7 @@ public final class TokenRotation {
     private TokenRotation() {}
 
     /** The credential under its holder's name. */
-    public static Credential asHolder(Credential stored) {
+    public static Credential withoutRotationSuffix(Credential stored) {
         int generation = generation(stored);
         if (generation == 0) {
             return stored;
@@ -31,16 +31,18 @@ public final class TokenRotation {
     }
 
     /** The credentials of a holder, or the one stored under this name, oldest first. */
-    public static List<Credential> of(String name, ClusterMetadata state) {
+    public static List<Credential> credentialsOf(String name, ClusterMetadata state) {
         return state.credentials().values().stream()
-                .filter(one -> one.name().equals(name) || asHolder(one).name().equals(name))
+                .filter(credential ->
+                        credential.name().equals(name)
+                                || withoutRotationSuffix(credential).name().equals(name))
                 .sorted(Comparator.comparingInt(TokenRotation::generation))
                 .toList();
     }
 
     /** The name under which the successor of a token is stored. */
     public static String nextName(Credential newest) {
-        return asHolder(newest).name() + INFIX + (generation(newest) + 1);
+        return withoutRotationSuffix(newest).name() + INFIX + (generation(newest) + 1);
     }
 
     private static int generation(Credential stored) {

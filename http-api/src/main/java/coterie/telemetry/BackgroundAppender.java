@@ -29,16 +29,16 @@ final class BackgroundAppender extends AsyncAppenderBase<ILoggingEvent> {
     /** Pending flushes, by the number of lines that must have been written. */
     private final Map<Long, CompletableFuture<@Nullable Void>> flushes = new TreeMap<>();
 
-    private long queued;
-    private long written;
-    private long dropped;
+    private long queuedCount;
+    private long writtenCount;
+    private long droppedCount;
 
     private BackgroundAppender(LoggerContext context) {
         this.logger = context.getLogger(Logging.class);
     }
 
     /** Starts one that writes to the target, under the target's name. */
-    static BackgroundAppender around(Appender<ILoggingEvent> target, LoggerContext context) {
+    static BackgroundAppender wrap(Appender<ILoggingEvent> target, LoggerContext context) {
         BackgroundAppender appender = new BackgroundAppender(context);
         appender.setName(target.getName());
         appender.setContext(context);
@@ -60,29 +60,29 @@ final class BackgroundAppender extends AsyncAppenderBase<ILoggingEvent> {
                         || line.getLoggerName().equals(Logging.AUDIT);
         synchronized (this) {
             if (getRemainingCapacity() > (isImportant ? 0 : RESERVED_LINES)) {
-                queued++;
+                queuedCount++;
                 put(line);
             } else {
-                dropped++;
+                droppedCount++;
             }
         }
     }
 
     /** Completes once all lines that were queued until now are written. */
-    synchronized CompletableFuture<@Nullable Void> flushed() {
-        return written == queued
+    synchronized CompletableFuture<@Nullable Void> whenFlushed() {
+        return writtenCount == queuedCount
                 ? CompletableFuture.completedFuture(null)
-                : flushes.computeIfAbsent(queued, _ -> new CompletableFuture<>());
+                : flushes.computeIfAbsent(queuedCount, _ -> new CompletableFuture<>());
     }
 
-    private synchronized long takeDropped() {
-        long count = dropped;
-        dropped = 0;
+    private synchronized long getAndResetDroppedCount() {
+        long count = droppedCount;
+        droppedCount = 0;
         return count;
     }
 
-    private synchronized @Nullable CompletableFuture<@Nullable Void> countWritten() {
-        return flushes.remove(++written);
+    private synchronized @Nullable CompletableFuture<@Nullable Void> recordWriteAndTakeFlush() {
+        return flushes.remove(++writtenCount);
     }
 
     /** Runs on the appender's thread. */
@@ -97,13 +97,13 @@ final class BackgroundAppender extends AsyncAppenderBase<ILoggingEvent> {
         @Override
         protected void append(ILoggingEvent line) {
             target.doAppend(line);
-            long count = takeDropped();
+            long count = getAndResetDroppedCount();
             if (count > 0) {
                 String notice = count + " log lines were dropped because the output was too slow";
                 target.doAppend(
                         new LoggingEvent(Logger.FQCN, logger, Level.WARN, notice, null, null));
             }
-            CompletableFuture<@Nullable Void> flush = countWritten();
+            CompletableFuture<@Nullable Void> flush = recordWriteAndTakeFlush();
             if (flush != null) {
                 flush.complete(null);
             }

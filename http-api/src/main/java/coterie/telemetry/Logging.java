@@ -41,12 +41,13 @@ public final class Logging extends ContextAwareBase implements Configurator {
     /** The logger that tells what admins do, whatever the level. */
     public static final String AUDIT = "coterie.audit";
 
-    private static final int AUDIT_DAYS = 400;
+    private static final int AUDIT_RETENTION_DAYS = 400;
 
     /** How long a process waits for an output that nobody reads. */
     public static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final List<BackgroundAppender> BACKGROUND = new CopyOnWriteArrayList<>();
+    private static final List<BackgroundAppender> BACKGROUND_APPENDERS =
+            new CopyOnWriteArrayList<>();
 
     /** Control characters are replaced, so that no client writes a line of its own. */
     private static final String PATTERN =
@@ -55,7 +56,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
-        if (hasOwnFile()) {
+        if (hasConfigurationFile()) {
             return ExecutionStatus.INVOKE_NEXT_IF_ANY;
         }
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
@@ -66,7 +67,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
-    private static boolean hasOwnFile() {
+    private static boolean hasConfigurationFile() {
         return System.getProperty("logback.configurationFile") != null;
     }
 
@@ -76,15 +77,15 @@ public final class Logging extends ContextAwareBase implements Configurator {
      *
      * @throws IOException where the audit file cannot be written
      */
-    public static void follow(TelemetrySettings settings) throws IOException {
+    public static void apply(TelemetrySettings settings) throws IOException {
         // OpenTelemetry logs through java.util.logging, which would print its own format.
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
-        if (hasOwnFile()) {
+        if (hasConfigurationFile()) {
             return;
         }
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-        level(settings.level());
+        setLevel(settings.level());
         if (settings.isJson()) {
             useJson();
         }
@@ -96,34 +97,36 @@ public final class Logging extends ContextAwareBase implements Configurator {
         Path audit = settings.auditFile();
         if (audit != null) {
             context.getLogger(AUDIT)
-                    .addAppender(inBackground(daily(context, audit, settings.isJson()), context));
+                    .addAppender(
+                            inBackground(
+                                    dailyRollingFile(context, audit, settings.isJson()), context));
         }
     }
 
     private static Appender<ILoggingEvent> inBackground(
             Appender<ILoggingEvent> target, LoggerContext context) {
-        BackgroundAppender appender = BackgroundAppender.around(target, context);
-        BACKGROUND.add(appender);
+        BackgroundAppender appender = BackgroundAppender.wrap(target, context);
+        BACKGROUND_APPENDERS.add(appender);
         return appender;
     }
 
     /** Completes once all that was logged until now is written, or after the timeout. */
-    public static CompletableFuture<@Nullable Void> flushed(Duration timeout) {
+    public static CompletableFuture<@Nullable Void> whenFlushed(Duration timeout) {
         return CompletableFuture.allOf(
-                        BACKGROUND.stream()
-                                .map(BackgroundAppender::flushed)
+                        BACKGROUND_APPENDERS.stream()
+                                .map(BackgroundAppender::whenFlushed)
                                 .toArray(CompletableFuture<?>[]::new))
                 .completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Waits until all that was logged is written, but at most for {@link #FLUSH_TIMEOUT}. */
     public static void flush() {
-        flushed(FLUSH_TIMEOUT).join();
+        whenFlushed(FLUSH_TIMEOUT).join();
     }
 
     /** From now on standard error gets one JSON object per line. */
     public static void useJson() {
-        if (!hasOwnFile()) {
+        if (!hasConfigurationFile()) {
             LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
             Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
             root.detachAppender("stderr");
@@ -132,7 +135,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     }
 
     /** Sets the least level of Coterie's own messages. */
-    public static void level(String level) {
+    public static void setLevel(String level) {
         ((Logger) LoggerFactory.getLogger("coterie")).setLevel(Level.toLevel(level));
     }
 
@@ -148,8 +151,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
         return appender;
     }
 
-    private static Appender<ILoggingEvent> daily(LoggerContext context, Path file, boolean isJson)
-            throws IOException {
+    private static Appender<ILoggingEvent> dailyRollingFile(
+            LoggerContext context, Path file, boolean isJson) throws IOException {
         // Logback would go on in silence without the file.
         Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
         RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
@@ -157,13 +160,13 @@ public final class Logging extends ContextAwareBase implements Configurator {
         appender.setContext(context);
         appender.setFile(file.toString());
         appender.setEncoder(encoder(context, isJson));
-        TimeBasedRollingPolicy<ILoggingEvent> days = new TimeBasedRollingPolicy<>();
-        days.setContext(context);
-        days.setParent(appender);
-        days.setFileNamePattern(file + ".%d");
-        days.setMaxHistory(AUDIT_DAYS);
-        days.start();
-        appender.setRollingPolicy(days);
+        TimeBasedRollingPolicy<ILoggingEvent> rollingPolicy = new TimeBasedRollingPolicy<>();
+        rollingPolicy.setContext(context);
+        rollingPolicy.setParent(appender);
+        rollingPolicy.setFileNamePattern(file + ".%d");
+        rollingPolicy.setMaxHistory(AUDIT_RETENTION_DAYS);
+        rollingPolicy.start();
+        appender.setRollingPolicy(rollingPolicy);
         appender.start();
         return appender;
     }

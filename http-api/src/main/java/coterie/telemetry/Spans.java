@@ -57,7 +57,7 @@ public final class Spans implements AutoCloseable {
     }
 
     /** Begins a request's span below its {@code traceparent}; null where it is not to be traced. */
-    public @Nullable Open begin(String operation, UnaryOperator<@Nullable String> headers) {
+    public @Nullable ActiveSpan begin(String operation, UnaryOperator<@Nullable String> headers) {
         Instant now = Instant.now();
         Span span =
                 tracer.spanBuilder(operation)
@@ -67,18 +67,18 @@ public final class Spans implements AutoCloseable {
                         .setSpanKind(SpanKind.SERVER)
                         .setStartTimestamp(now)
                         .startSpan();
-        return span.isRecording() ? new Open(span, now) : null;
+        return span.isRecording() ? new ActiveSpan(span, now) : null;
     }
 
     /** The span of a request in progress. */
-    public final class Open {
+    public final class ActiveSpan {
 
         private final Span span;
-        private Instant firstStep;
+        private Instant stepsStartTime;
 
-        private Open(Span span, Instant now) {
+        private ActiveSpan(Span span, Instant now) {
             this.span = span;
-            this.firstStep = now;
+            this.stepsStartTime = now;
         }
 
         public String traceId() {
@@ -89,35 +89,36 @@ public final class Spans implements AutoCloseable {
          * The request is read in, and its steps begin. Keys may be personal, so only the bucket is
          * told.
          */
-        public void reaches(String bucket) {
-            firstStep = Instant.now();
+        public void startStepTiming(String bucket) {
+            stepsStartTime = Instant.now();
             span.setAttribute("db.collection.name", bucket);
         }
 
         public void end(String method, int status, List<RequestTrace.Step> steps) {
             Instant now = Instant.now();
-            Map<NodeId, Span> handed = new HashMap<>();
+            Map<NodeId, Span> spanByPeer = new HashMap<>();
             for (RequestTrace.Step step : steps) {
-                Instant at = firstStep.plusNanos(step.atNanos());
+                Instant startTime = stepsStartTime.plusNanos(step.atNanos());
                 Span child =
-                        tracer.spanBuilder(step.what())
+                        tracer.spanBuilder(step.description())
                                 .setParent(
-                                        Context.root().with(handed.getOrDefault(step.from(), span)))
+                                        Context.root()
+                                                .with(spanByPeer.getOrDefault(step.from(), span)))
                                 .setSpanKind(
                                         step.from().equals(step.to())
                                                 ? SpanKind.INTERNAL
                                                 : SpanKind.CLIENT)
                                 .setAttribute("coterie.from", step.from().value())
                                 .setAttribute("coterie.to", step.to().value())
-                                .setAttribute("coterie.answer", step.answer())
-                                .setStartTimestamp(at)
+                                .setAttribute("coterie.answer", step.response())
+                                .setStartTimestamp(startTime)
                                 .startSpan();
                 child.end(
-                        step.answer().equals(RequestTrace.PENDING)
+                        step.response().equals(RequestTrace.PENDING)
                                 ? now
-                                : at.plusNanos(step.nanos()));
+                                : startTime.plusNanos(step.nanos()));
                 if (step.from().equals(self) && !step.to().equals(self)) {
-                    handed.put(step.to(), child);
+                    spanByPeer.put(step.to(), child);
                 }
             }
             span.setAttribute("http.request.method", method)

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
  * The logging and tracing settings.
  *
  * @param auditFile null if the audit log goes only to standard error
- * @param traces the endpoint for traces, or null to use the OTEL_* variables
- * @param isPercentGiven whether {@code tracedPercent} overrides OTEL_TRACES_SAMPLER
+ * @param tracesEndpoint the endpoint for traces, or null to use the OTEL_* variables
+ * @param isTracedPercentSet whether {@code tracedPercent} overrides OTEL_TRACES_SAMPLER
  */
 public record TelemetrySettings(
         String level,
         boolean isJson,
         @Nullable Path auditFile,
-        @Nullable String traces,
+        @Nullable String tracesEndpoint,
         int tracedPercent,
-        boolean isPercentGiven) {}
+        boolean isTracedPercentSet) {}

@@ -32,7 +32,7 @@ final class TraceExport {
      * because a platform may set these variables for all its processes.
      */
     static @Nullable SdkTracerProvider provider(TelemetrySettings settings, NodeId self) {
-        if (settings.traces() == null
+        if (settings.tracesEndpoint() == null
                 && Stream.of("OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")
                         .map(System::getenv)
                         .allMatch(endpoint -> endpoint == null || endpoint.isBlank())) {
@@ -48,9 +48,10 @@ final class TraceExport {
                                     "otel.bsp.schedule.delay",
                                     "1s"))
                     .addPropertiesCustomizer(config -> overrides(settings, config))
-                    .addResourceCustomizer((resource, config) -> named(resource, config, self))
+                    .addResourceCustomizer(
+                            (resource, config) -> withServiceName(resource, config, self))
                     .addSamplerCustomizer((sampler, config) ->
-                            settings.isPercentGiven()
+                            settings.isTracedPercentSet()
                                             || config.getString("otel.traces.sampler", "").isEmpty()
                                     ? Sampler.parentBased(
                                             Sampler.traceIdRatioBased(
@@ -78,7 +79,7 @@ final class TraceExport {
                 config.getString(
                         "otel.exporter.otlp.traces.protocol",
                         config.getString("otel.exporter.otlp.protocol", PROTOCOL));
-        String endpoint = settings.traces();
+        String endpoint = settings.tracesEndpoint();
         if (endpoint != null) {
             overrides.put("otel.exporter.otlp.traces.endpoint", endpoint);
         } else if (!protocol.isEmpty() && !protocol.equals(PROTOCOL)) {
@@ -89,14 +90,15 @@ final class TraceExport {
         return overrides;
     }
 
-    private static Resource named(Resource resource, ConfigProperties config, NodeId self) {
-        ResourceBuilder named = resource.toBuilder();
+    private static Resource withServiceName(
+            Resource resource, ConfigProperties config, NodeId self) {
+        ResourceBuilder builder = resource.toBuilder();
         if (String.valueOf(resource.getAttribute(SERVICE)).startsWith("unknown_service")) {
-            named.put(SERVICE, "coterie");
+            builder.put(SERVICE, "coterie");
         }
         if (!config.getMap("otel.resource.attributes").containsKey(INSTANCE)) {
-            named.put(INSTANCE, self.value());
+            builder.put(INSTANCE, self.value());
         }
-        return named.build();
+        return builder.build();
     }
 }

@@ -11,13 +11,13 @@ public final class NameSuggester {
      * The name with the fewest insertions, deletions and replacements of characters away
      * (Levenshtein, 1966).
      */
-    public static String to(String given, List<String> names) {
+    public static String nearest(String input, List<String> names) {
         String nearest = names.getFirst();
-        int least = Integer.MAX_VALUE;
+        int minDistance = Integer.MAX_VALUE;
         for (String name : names) {
-            int distance = distance(given, name);
-            if (distance < least) {
-                least = distance;
+            int distance = distance(input, name);
+            if (distance < minDistance) {
+                minDistance = distance;
                 nearest = name;
             }
         }
@@ -25,20 +25,21 @@ public final class NameSuggester {
     }
 
     /** The number of characters to insert, delete or replace. */
-    public static int distance(String one, String other) {
-        int[] above = new int[other.length() + 1];
-        for (int j = 0; j <= other.length(); j++) {
-            above[j] = j;
+    public static int distance(String source, String target) {
+        int[] previousRow = new int[target.length() + 1];
+        for (int j = 0; j <= target.length(); j++) {
+            previousRow[j] = j;
         }
-        for (int i = 1; i <= one.length(); i++) {
-            int[] row = new int[other.length() + 1];
+        for (int i = 1; i <= source.length(); i++) {
+            int[] row = new int[target.length() + 1];
             row[0] = i;
-            for (int j = 1; j <= other.length(); j++) {
-                int replaced = above[j - 1] + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
-                row[j] = Math.min(replaced, 1 + Math.min(above[j], row[j - 1]));
+            for (int j = 1; j <= target.length(); j++) {
+                int substitutionCost =
+                        previousRow[j - 1] + (source.charAt(i - 1) == target.charAt(j - 1) ? 0 : 1);
+                row[j] = Math.min(substitutionCost, 1 + Math.min(previousRow[j], row[j - 1]));
             }
-            above = row;
+            previousRow = row;
         }
-        return above[other.length()];
+        return previousRow[target.length()];
     }
 }

@@ -12,12 +12,12 @@ public final class Quantities {
 
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]{1,15}) ?([A-Za-z]*)");
 
-    private static final Map<String, Long> SIZES =
+    private static final Map<String, Long> SIZE_UNITS =
             Map.of(
                     "", 1L, "B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "TiB",
                     1L << 40);
 
-    private static final Map<String, Duration> TIMES =
+    private static final Map<String, Duration> TIME_UNITS =
             Map.of(
                     "ms", Duration.ofMillis(1),
                     "s", Duration.ofSeconds(1),
@@ -27,9 +27,11 @@ public final class Quantities {
 
     private Quantities() {}
 
-    /** The time as {@link #time} reads it, in the largest unit that leaves no remainder. */
-    public static String timeText(long millis) {
-        return TIMES.entrySet().stream()
+    /**
+     * The time as {@link #parseDuration} reads it, in the largest unit that leaves no remainder.
+     */
+    public static String formatDuration(long millis) {
+        return TIME_UNITS.entrySet().stream()
                 .filter(unit -> millis > 0 && millis % unit.getValue().toMillis() == 0)
                 .max(Map.Entry.comparingByValue())
                 .map(unit -> millis / unit.getValue().toMillis() + unit.getKey())
@@ -41,9 +43,9 @@ public final class Quantities {
      *
      * @throws IllegalArgumentException where the text is no size
      */
-    public static long bytes(String text) {
+    public static long parseBytes(String text) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text.strip());
-        Long unit = matcher.matches() ? SIZES.get(matcher.group(2)) : null;
+        Long unit = matcher.matches() ? SIZE_UNITS.get(matcher.group(2)) : null;
         if (unit == null) {
             throw new IllegalArgumentException(
                     "is not a size: write a number and B, KiB, MiB, GiB or TiB, such as 64MiB");
@@ -60,13 +62,13 @@ public final class Quantities {
      *
      * @throws IllegalArgumentException where the text is no time
      */
-    public static Duration time(String text) {
+    public static Duration parseDuration(String text) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text.strip());
-        Duration unit = matcher.matches() ? TIMES.get(matcher.group(2)) : null;
+        Duration unit = matcher.matches() ? TIME_UNITS.get(matcher.group(2)) : null;
         if (unit == null) {
             throw new IllegalArgumentException(
                     "is not a duration: write a number and "
-                            + String.join(", ", new TreeMap<>(TIMES).keySet())
+                            + String.join(", ", new TreeMap<>(TIME_UNITS).keySet())
                             + ", such as 500ms or 10s");
         }
         try {

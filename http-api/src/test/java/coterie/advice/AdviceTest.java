@@ -35,7 +35,7 @@ class AdviceTest {
 
     private static Advice.Setting setting(Advice advice, int r, int w) {
         return advice.settings().stream()
-                .filter(one -> one.r() == r && one.w() == w)
+                .filter(candidate -> candidate.r() == r && candidate.w() == w)
                 .findFirst()
                 .orElseThrow();
     }
@@ -49,7 +49,7 @@ class AdviceTest {
         "15, 1, 2, 33.3",
         "16, 1, 2, 0"
     })
-    void aReadIsStaleWhileAllThatItAsksLackTheWrite(
+    void readIsStaleWhileAllQueriedReplicasLackTheWrite(
             long afterMillis, int r, int w, double percent) {
         assertThat(setting(advice(afterMillis, 99, 50, 200), r, w).stalePercent())
                 .isCloseTo(percent, within(percent / 10));
@@ -76,7 +76,7 @@ class AdviceTest {
         "18, 99.6, 50, 3, 1",
         "0, 100, 99, 1, 3"
     })
-    void theCheapestIsFreshEnoughAndQuickestForTheMix(
+    void cheapestSettingIsFreshEnoughAndFastestForTheWorkload(
             long afterMillis, double fresh, double reads, int r, int w) {
         Advice advice = advice(afterMillis, fresh, reads, 200);
 
@@ -84,15 +84,15 @@ class AdviceTest {
     }
 
     @Test
-    void aRecommendationThatToleratesFewerFailuresSaysWhich() {
-        String than = "it tolerates fewer failures than the current N=3 R=2 W=2: ";
+    void recommendationWithLowerFaultToleranceHasWarning() {
+        String prefix = "it tolerates fewer failures than the current N=3 R=2 W=2: ";
 
         assertThat(advice(0, 99, 50, 200).warning())
-                .isEqualTo(than + "an acknowledged write can be lost with 1 disk");
+                .isEqualTo(prefix + "an acknowledged write can be lost with 1 disk");
         assertThat(advice(0, 100, 99, 200).warning())
-                .isEqualTo(than + "writes can fail with 1 replica down");
+                .isEqualTo(prefix + "writes can fail with 1 replica down");
         assertThat(advice(18, 99.6, 50, 200).warning())
-                .startsWith(than + "reads can fail with 1 replica down, and an acknowledged");
+                .startsWith(prefix + "reads can fail with 1 replica down, and an acknowledged");
     }
 
     @Test
@@ -113,17 +113,17 @@ class AdviceTest {
     }
 
     @Test
-    void theSampledShareIsOfTheReplicasAsTheyWereAndOnlyForAWThatWasUsed() {
+    void observedStalenessIsReportedOnlyForSampledW() {
         Advice advice = advice(50, 99, 50, 200);
 
         assertThat(setting(advice, 1, 1).check())
-                .extracting(Advice.Check::sampledPercent)
+                .extracting(Advice.StalenessComparison::sampledPercent)
                 .isEqualTo(66.67);
         assertThat(setting(advice, 2, 1).check())
-                .extracting(Advice.Check::sampledPercent)
+                .extracting(Advice.StalenessComparison::sampledPercent)
                 .isEqualTo(33.33);
         assertThat(setting(advice, 3, 1).check())
-                .extracting(Advice.Check::sampledPercent)
+                .extracting(Advice.StalenessComparison::sampledPercent)
                 .isEqualTo(0.0);
         assertThat(setting(advice, 1, 2).check()).isNull();
     }
@@ -143,15 +143,20 @@ class AdviceTest {
                                     .limit(100)
                                     .toList();
                     int n = random.nextInt(1, 6);
-                    Advice now = Advice.of(new Advice.Goal(n, 0, 99, 50), samples, List.of());
-                    Advice later = Advice.of(new Advice.Goal(n, 3, 99, 50), samples, List.of());
+                    Advice immediate = Advice.of(new Advice.Goal(n, 0, 99, 50), samples, List.of());
+                    Advice delayed = Advice.of(new Advice.Goal(n, 3, 99, 50), samples, List.of());
 
-                    assertThat(now.settings()).hasSize(n * n);
-                    for (Advice.Setting one : now.settings()) {
-                        assertThat(setting(later, one.r(), one.w()).stalePercent())
-                                .isLessThanOrEqualTo(one.stalePercent());
-                        assertThat(setting(now, one.r(), Math.min(n, one.w() + 1)).stalePercent())
-                                .isLessThanOrEqualTo(one.stalePercent());
+                    assertThat(immediate.settings()).hasSize(n * n);
+                    for (Advice.Setting candidate : immediate.settings()) {
+                        assertThat(setting(delayed, candidate.r(), candidate.w()).stalePercent())
+                                .isLessThanOrEqualTo(candidate.stalePercent());
+                        assertThat(
+                                        setting(
+                                                        immediate,
+                                                        candidate.r(),
+                                                        Math.min(n, candidate.w() + 1))
+                                                .stalePercent())
+                                .isLessThanOrEqualTo(candidate.stalePercent());
                     }
                 });
     }

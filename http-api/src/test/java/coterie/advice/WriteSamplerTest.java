@@ -20,46 +20,46 @@ import org.junit.jupiter.api.Test;
  */
 class WriteSamplerTest {
 
-    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
-    private final Node node = troupe.node("n1");
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 8);
+    private final Node node = cluster.node("n1");
     private long millis;
     private final WriteSampler sampler =
             new WriteSampler(
                     node.ordinaryKeys(), node, () -> TimeUnit.MILLISECONDS.toNanos(millis));
-    private int written;
+    private int writeCount;
 
-    private void pass(int many) {
-        for (int i = 0; i < many; i++) {
+    private void advanceMillis(int duration) {
+        for (int i = 0; i < duration; i++) {
             millis++;
-            troupe.pass(1);
+            cluster.advanceMillis(1);
         }
     }
 
     private void write(int w, int bytes) {
         sampler.put(
                 new PutRequest(
-                        ShardFixture.key(written),
+                        ShardFixture.key(writeCount),
                         new Content("a/b", new byte[bytes]),
                         null,
                         3,
                         new ReplicaCount.Exactly(w),
                         null,
                         1_000_000_000L),
-                outcome -> written += outcome instanceof WriteOutcome.Written ? 1 : 0);
-        pass(10);
+                outcome -> writeCount += outcome instanceof WriteOutcome.Written ? 1 : 0);
+        advanceMillis(10);
     }
 
     @Test
-    void aSampleHasTheTimesOfAllReplicasAndWhoHadTheWrite() {
-        pass(50); // the disks are busy with the start
-        troupe.onArrival((to, message) ->
+    void sampleRecordsReplicaLatenciesAndFreshCount() {
+        advanceMillis(50); // the disks are busy with the start
+        cluster.setMessageFilter((to, message) ->
                 !(to.value().equals("n3") && message instanceof WriteRequest.Replicate));
         write(2, 1);
         assertThat(sampler.samples()).as("while n3 may still answer").isEmpty();
-        troupe.crash("n3");
-        pass(10);
+        cluster.crash("n3");
+        advanceMillis(10);
 
-        assertThat(written).isEqualTo(1);
+        assertThat(writeCount).isEqualTo(1);
         assertThat(sampler.samples())
                 .containsExactly(
                         new WriteSample(
@@ -67,27 +67,27 @@ class WriteSamplerTest {
     }
 
     @Test
-    void aLargeValueIsNotReadAgain() {
+    void largeValueIsNotSampled() {
         write(2, WriteSampler.MAX_VALUE_BYTES + 1);
-        assertThat(troupe.said("n1", PeerRequest.Read.class)).isEmpty();
+        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).isEmpty();
 
         write(2, WriteSampler.MAX_VALUE_BYTES);
         assertThat(sampler.samples()).hasSize(1);
-        assertThat(written).isEqualTo(2);
+        assertThat(writeCount).isEqualTo(2);
     }
 
     @Test
-    void onceItHasEnoughItFollowsFewWritesAndKeepsTheLatestForAWhile() {
-        while (written < WriteSampler.ENOUGH_SAMPLES) {
+    void samplerSlowsDownWithEnoughSamplesAndEvictsOldOnes() {
+        while (writeCount < WriteSampler.WARM_UP_SAMPLES) {
             write(2, 1);
         }
-        assertThat(sampler.samples()).hasSize(WriteSampler.ENOUGH_SAMPLES);
+        assertThat(sampler.samples()).hasSize(WriteSampler.WARM_UP_SAMPLES);
 
-        long since = millis;
-        while (millis - since < 20_000) {
+        long startMillis = millis;
+        while (millis - startMillis < 20_000) {
             write(2, 1);
         }
-        assertThat(sampler.samples().size() - WriteSampler.ENOUGH_SAMPLES)
+        assertThat(sampler.samples().size() - WriteSampler.WARM_UP_SAMPLES)
                 .isBetween(10, 20 * 2 * WriteSampler.SAMPLES_PER_SECOND);
 
         for (int i = 0; i < WriteSampler.MAX_SAMPLES; i++) {
@@ -95,7 +95,7 @@ class WriteSamplerTest {
             write(2, 1);
         }
         assertThat(sampler.samples()).hasSize(WriteSampler.MAX_SAMPLES);
-        millis += TimeUnit.NANOSECONDS.toMillis(WriteSampler.KEPT_NANOS);
+        millis += TimeUnit.NANOSECONDS.toMillis(WriteSampler.RETENTION_NANOS);
         assertThat(sampler.samples()).isEmpty();
     }
 }

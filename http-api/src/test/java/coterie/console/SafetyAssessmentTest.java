@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 class SafetyAssessmentTest {
 
-    private final SortedMap<NodeId, MemberResponse<SafetyReport>> answers = new TreeMap<>();
+    private final SortedMap<NodeId, MemberResponse<SafetyReport>> responses = new TreeMap<>();
 
     private static SafetyReport report(
             boolean full,
@@ -47,126 +47,128 @@ class SafetyAssessmentTest {
                 ClockStatus.HEALTHY);
     }
 
-    private void says(String member, SafetyReport report) {
-        answers.put(new NodeId(member), new MemberResponse<>(ReplicaState.OK, report));
+    private void setReport(String member, SafetyReport report) {
+        responses.put(new NodeId(member), new MemberResponse<>(ReplicaState.OK, report));
     }
 
-    private void fails(String member, ReplicaState how) {
-        answers.put(new NodeId(member), new MemberResponse<>(how, null));
+    private void setFailure(String member, ReplicaState state) {
+        responses.put(new NodeId(member), new MemberResponse<>(state, null));
     }
 
     /** Whoever has said nothing else is well. */
-    private SafetyAssessment judged(int members, Integer... copies) {
-        List<Member> all =
+    private SafetyAssessment assess(int members, Integer... replicaCounts) {
+        List<Member> ringMembers =
                 IntStream.rangeClosed(1, members)
                         .mapToObj(i -> Member.of(new NodeId("n" + i)))
                         .toList();
-        all.forEach(one ->
-                answers.putIfAbsent(
-                        one.id(),
+        ringMembers.forEach(member ->
+                responses.putIfAbsent(
+                        member.id(),
                         new MemberResponse<>(
                                 ReplicaState.OK,
                                 report(false, List.of(), Map.of(), StrongStatus.NONE))));
-        return SafetyAssessment.of(Ring.initial(all, 8), new TreeSet<>(List.of(copies)), answers);
+        return SafetyAssessment.of(
+                Ring.initial(ringMembers, 8), new TreeSet<>(List.of(replicaCounts)), responses);
     }
 
-    private static void assertIs(SafetyAssessment safety, Verdict verdict, String firstReason) {
+    private static void assertVerdict(
+            SafetyAssessment safety, Verdict verdict, String firstReason) {
         assertThat(safety.verdict()).isEqualTo(verdict);
         assertThat(safety.reasons().getFirst().text()).contains(firstReason);
     }
 
     @Test
-    void allIsSafeWhereAllAreWell() {
-        assertThat(judged(4, 3).verdict()).isEqualTo(Verdict.SAFE);
-        assertThat(judged(4, 3).reasons()).isEmpty();
+    void clusterIsSafeWhenAllMembersAreHealthy() {
+        assertThat(assess(4, 3).verdict()).isEqualTo(Verdict.SAFE);
+        assertThat(assess(4, 3).reasons()).isEmpty();
     }
 
     @Test
-    void oneMissingReplicaDegradesAndASecondThatIsUnverifiedPutsItsPartitionAtRisk() {
-        fails("n2", ReplicaState.TIMEOUT);
-        assertIs(
-                judged(3, 3),
+    void missingReplicaDegradesAndAdditionalUnverifiedReplicaPutsPartitionAtRisk() {
+        setFailure("n2", ReplicaState.TIMEOUT);
+        assertVerdict(
+                assess(3, 3),
                 Verdict.DEGRADED,
                 "n2 is unreachable. Restart it, or replace it. It stores a replica of 8 partitions");
 
-        says("n1", report(false, List.of(), Map.of("n3", Set.of(5)), StrongStatus.NONE));
+        setReport("n1", report(false, List.of(), Map.of("n3", Set.of(5)), StrongStatus.NONE));
 
-        assertIs(judged(3, 3), Verdict.AT_RISK, "in 1 partition.");
-        assertThat(judged(3, 3).partitions().get(5).unverified()).containsExactly("n3");
-        assertThat(judged(3, 3).partitions().get(5).missing()).containsExactly("n2");
+        assertVerdict(assess(3, 3), Verdict.AT_RISK, "in 1 partition.");
+        assertThat(assess(3, 3).partitions().get(5).unverified()).containsExactly("n3");
+        assertThat(assess(3, 3).partitions().get(5).missing()).containsExactly("n2");
     }
 
     @Test
-    void theCauseAndItsRemedyComeBeforeTheConsequences() {
-        says(
+    void unreachableMembersAreListedBeforeTheHintsTheyCause() {
+        setReport(
                 "n1",
                 report(
                         false,
                         List.of(new HintsDocument.Target("n3", 3, 90, 7)),
                         Map.of(),
                         StrongStatus.NONE));
-        fails("n3", ReplicaState.UNREACHABLE);
-        assertThat(judged(3, 3).reasons().getFirst().text())
+        setFailure("n3", ReplicaState.UNREACHABLE);
+        assertThat(assess(3, 3).reasons().getFirst().text())
                 .startsWith("n3 is unreachable. Restart it");
 
-        fails("n2", ReplicaState.TIMEOUT);
-        assertThat(judged(3, 3).reasons().getFirst().text())
+        setFailure("n2", ReplicaState.TIMEOUT);
+        assertThat(assess(3, 3).reasons().getFirst().text())
                 .startsWith("n2, n3 are unavailable. Restart them.");
     }
 
     @Test
-    void eachNInUseIsJudgedByItself() {
-        assertIs(judged(3, 1, 3), Verdict.SAFE, "one copy");
-        fails("n2", ReplicaState.UNREACHABLE);
+    void eachReplicaCountIsAssessedSeparately() {
+        assertVerdict(assess(3, 1, 3), Verdict.SAFE, "one copy");
+        setFailure("n2", ReplicaState.UNREACHABLE);
 
-        assertIs(judged(3, 1, 3), Verdict.AT_RISK, "N = 1");
-        assertIs(judged(3, 2, 3), Verdict.AT_RISK, "N = 2");
+        assertVerdict(assess(3, 1, 3), Verdict.AT_RISK, "N = 1");
+        assertVerdict(assess(3, 2, 3), Verdict.AT_RISK, "N = 2");
     }
 
     @Test
     void tooFewMembersAreNotSafe() {
-        assertIs(judged(1, 3), Verdict.AT_RISK, "no second copy");
-        assertIs(judged(2, 3), Verdict.DEGRADED, "only 2 members");
+        assertVerdict(assess(1, 3), Verdict.AT_RISK, "no second copy");
+        assertVerdict(assess(2, 3), Verdict.DEGRADED, "only 2 members");
     }
 
     @Test
-    void aDeadStandbyEndangersNothing() {
-        fails("n9", ReplicaState.UNREACHABLE);
+    void unreachableStandbyLeavesClusterSafe() {
+        setFailure("n9", ReplicaState.UNREACHABLE);
 
-        assertIs(judged(3, 3), Verdict.SAFE, "n9 is unreachable");
+        assertVerdict(assess(3, 3), Verdict.SAFE, "n9 is unreachable");
     }
 
     @Test
-    void anOlderVersionIsNeitherMissingNorVouchedFor() {
-        fails("n2", ReplicaState.FAILED);
-        fails("n3", ReplicaState.FAILED);
-        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 does not report");
+    void memberThatCannotReportMakesVerdictUnknown() {
+        setFailure("n2", ReplicaState.FAILED);
+        setFailure("n3", ReplicaState.FAILED);
+        assertVerdict(assess(3, 3), Verdict.UNKNOWN, "n2 does not report");
 
-        fails("n3", ReplicaState.UNREACHABLE);
-        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 does not report");
+        setFailure("n3", ReplicaState.UNREACHABLE);
+        assertVerdict(assess(3, 3), Verdict.UNKNOWN, "n2 does not report");
     }
 
     @Test
-    void hintsFullDisksAndLostStrongKeysCount() {
-        says(
+    void hintsFullDisksAndLostStrongKeysLowerTheVerdict() {
+        setReport(
                 "n1",
                 report(
                         false,
                         List.of(new HintsDocument.Target("n2", 3, 90, 7)),
                         Map.of(),
                         StrongStatus.NONE));
-        assertIs(judged(3, 3), Verdict.DEGRADED, "n1 holds 3 hints for n2");
+        assertVerdict(assess(3, 3), Verdict.DEGRADED, "n1 holds 3 hints for n2");
 
-        says("n1", report(true, List.of(), Map.of(), StrongStatus.NONE));
-        assertIs(judged(3, 3), Verdict.DEGRADED, "full disk");
+        setReport("n1", report(true, List.of(), Map.of(), StrongStatus.NONE));
+        assertVerdict(assess(3, 3), Verdict.DEGRADED, "full disk");
 
-        says("n3", report(false, List.of(), Map.of(), new StrongStatus(0, 0, 2, 1)));
-        assertIs(judged(3, 3), Verdict.AT_RISK, "strong keys in 1 partition");
+        setReport("n3", report(false, List.of(), Map.of(), new StrongStatus(0, 0, 2, 1)));
+        assertVerdict(assess(3, 3), Verdict.AT_RISK, "strong keys in 1 partition");
     }
 
     @Test
-    void aCopiedDirectoryNamesTheMembersThatItWaitsFor() {
-        SafetyReport waiting =
+    void nodeOnCopiedDirectoryReportsItsAwaitedMembers() {
+        SafetyReport waitingReport =
                 new SafetyReport(
                         true,
                         false,
@@ -189,7 +191,7 @@ class SafetyAssessmentTest {
                                 Map.of(
                                         self,
                                         new MemberReports.MemberResponse<>(
-                                                ReplicaState.OK, waiting))));
+                                                ReplicaState.OK, waitingReport))));
 
         assertThat(safety.reasons())
                 .anyMatch(reason ->
@@ -199,16 +201,16 @@ class SafetyAssessmentTest {
     }
 
     @Test
-    void aReportOfTheLastReleaseAwaitsNobody() throws JsonProcessingException {
+    void reportOfPreviousReleaseDefaultsToNoAwaitedMembers() throws JsonProcessingException {
         SafetyReport report = report(false, List.of(), Map.of(), StrongStatus.NONE);
-        ObjectNode old = new ObjectMapper().valueToTree(report);
-        old.remove("awaitedMembers");
+        ObjectNode oldFormatReport = new ObjectMapper().valueToTree(report);
+        oldFormatReport.remove("awaitedMembers");
 
-        assertThat(SafetyReport.TOPIC.read(old.toString())).isEqualTo(report);
+        assertThat(SafetyReport.TOPIC.read(oldFormatReport.toString())).isEqualTo(report);
     }
 
     @Test
-    void eachProblemOfAClockDegradesTheCluster() {
+    void eachClockProblemDegradesTheCluster() {
         Map.of(
                         new ClockStatus(true, false, 0, 0),
                         "n2 has no cluster time",
@@ -219,7 +221,7 @@ class SafetyAssessmentTest {
                         new ClockStatus(false, false, 0, -90),
                         "The clock of n2 is 90 s behind")
                 .forEach((clock, reason) -> {
-                    says(
+                    setReport(
                             "n2",
                             new SafetyReport(
                                     true,
@@ -233,7 +235,7 @@ class SafetyAssessmentTest {
                                     StrongStatus.NONE,
                                     List.of(),
                                     clock));
-                    assertIs(judged(3, 3), Verdict.DEGRADED, reason);
+                    assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }
 }

@@ -50,32 +50,32 @@ public final class ApiServer implements AutoCloseable {
 
     public static final int MAX_VALUE_BYTES = 1_000;
 
-    public static final int SAMPLES = 60;
+    public static final int SAMPLE_COUNT = 60;
 
     private static final WriteSample SAMPLE =
             new WriteSample(3, 2, List.of(900L, 2_000L, 9_000L), List.of(50L, 400L, 500L), 2);
 
     public final FakeStore store;
     public final FakeFeeds feeds = new FakeFeeds();
-    public final FakeRepair repair = new FakeRepair();
+    public final FakeRepairStatus repair = new FakeRepairStatus();
     public final ReadinessGate gate = new ReadinessGate("starting");
     public final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     public final LongAdder bytesRead = new LongAdder();
-    public final LongAccumulator longestWrite = new LongAccumulator(Math::max, 0);
+    public final LongAccumulator largestWriteBytes = new LongAccumulator(Math::max, 0);
 
     /** Whether its one shard has lost its disk. */
-    public volatile boolean isStopped;
+    public volatile boolean hasDiskFailure;
 
     /** Thrown where the node is asked for its version. */
-    public volatile @Nullable Error versionFails;
+    public volatile @Nullable Error versionFailure;
 
     /** Runs between the two pieces of a backup. Without it, backups fail. */
     public volatile @Nullable Runnable duringBackup;
 
     private final Vertx vertx = Vertx.vertx();
-    private final HttpEdge api;
-    private final HttpApi.Parts parts;
+    private final HttpEdge edge;
+    private final HttpApi.Dependencies dependencies;
     private final int port;
 
     public ApiServer(int members) {
@@ -111,28 +111,28 @@ public final class ApiServer implements AutoCloseable {
     private ApiServer(int members, StrongKeys strong, ClientLimits limits, AccessPolicy access) {
         this.store = new FakeStore(members);
         gate.open();
-        this.parts =
-                new HttpApi.Parts(
+        this.dependencies =
+                new HttpApi.Dependencies(
                         store,
                         strong,
                         feeds,
                         store,
                         store,
                         ClusterId.of(store.ring().members().stream().map(Member::id).toList(), 8),
-                        new Addresses(),
-                        new Status(),
+                        new FakeAddresses(),
+                        new FakeNodeStatus(),
                         repair,
-                        new Backups(),
-                        new OwnReportsForAll(),
-                        () -> Collections.nCopies(SAMPLES, SAMPLE),
+                        new FakeBackupSource(),
+                        new LoopbackReportService(),
+                        () -> Collections.nCopies(SAMPLE_COUNT, SAMPLE),
                         gate,
                         registry,
                         MAX_VALUE_BYTES,
                         limits,
                         access,
                         null);
-        this.api = HttpApi.create(vertx, parts);
-        HttpServer server = api.server(null, this::opened);
+        this.edge = HttpApi.create(vertx, dependencies);
+        HttpServer server = edge.createServer(null, this::onConnection);
         try {
             this.port =
                     server.listen(0, "127.0.0.1")
@@ -146,12 +146,12 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /** Serves {@code POST /} on later connections. */
-    public void mount(BiFunction<HttpEdge, HttpApi.Parts, RpcApi> rpc) {
-        api.mount(rpc.apply(api, parts));
+    public void mount(BiFunction<HttpEdge, HttpApi.Dependencies, RpcApi> rpc) {
+        edge.mount(rpc.apply(edge, dependencies));
     }
 
     /** Notes how many bytes are read and written at a time, as they pass the socket. */
-    private void opened(HttpConnection connection) {
+    private void onConnection(HttpConnection connection) {
         ((ConnectionBase) connection)
                 .channel()
                 .pipeline()
@@ -168,18 +168,18 @@ public final class ApiServer implements AutoCloseable {
                                     ChannelHandlerContext context,
                                     Object message,
                                     ChannelPromise promise) {
-                                longestWrite.accumulate(((ByteBuf) message).readableBytes());
+                                largestWriteBytes.accumulate(((ByteBuf) message).readableBytes());
                                 var _ = context.write(message, promise);
                             }
                         });
     }
 
     public List<Route> routes() {
-        return api.routes().router().getRoutes();
+        return edge.routes().router().getRoutes();
     }
 
-    public int leaving() {
-        return api.leaving();
+    public int unsentResponses() {
+        return edge.unsentResponses();
     }
 
     public int port() {
@@ -216,7 +216,7 @@ public final class ApiServer implements AutoCloseable {
         vertx.close().toCompletionStage().toCompletableFuture().join();
     }
 
-    private static final class Addresses implements MemberAddresses {
+    private static final class FakeAddresses implements MemberAddresses {
         @Override
         public @Nullable String http(NodeId member) {
             return member.value().equals("n3")
@@ -225,7 +225,7 @@ public final class ApiServer implements AutoCloseable {
         }
 
         @Override
-        public String ownZone() {
+        public String localZone() {
             return "rack-1";
         }
 
@@ -235,7 +235,7 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    private final class Status implements NodeStatus {
+    private final class FakeNodeStatus implements NodeStatus {
 
         private volatile CompactionStatus compaction = CompactionStatus.NONE;
 
@@ -251,7 +251,7 @@ public final class ApiServer implements AutoCloseable {
 
         @Override
         public String version() {
-            Error failure = versionFails;
+            Error failure = versionFailure;
             if (failure != null) {
                 throw failure;
             }
@@ -278,40 +278,54 @@ public final class ApiServer implements AutoCloseable {
             listener.accept(
                     List.of(
                             new StorageStatistics(
-                                    7, 4096, 0, 65536, 1, 2, 3, 0, 0, 0, 0, 0, false, isStopped)));
+                                    7,
+                                    4096,
+                                    0,
+                                    65536,
+                                    1,
+                                    2,
+                                    3,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    0,
+                                    false,
+                                    hasDiskFailure)));
         }
     }
 
     /** Each member says what this node says, but n3 is out of reach. */
-    private static final class OwnReportsForAll implements ReportService {
+    private static final class LoopbackReportService implements ReportService {
         private volatile Reporter reporter = (_, _) -> {};
 
         @Override
-        public void ask(NodeId member, String topic, long timeoutNanos, Consumer<Report> listener) {
+        public void requestReport(
+                NodeId member, String topic, long timeoutNanos, Consumer<Report> listener) {
             if (member.value().equals("n3")) {
-                listener.accept(Report.none(Failure.ReplicaState.UNREACHABLE));
+                listener.accept(Report.unavailable(Failure.ReplicaState.UNREACHABLE));
             } else {
                 reporter.report(topic, listener);
             }
         }
 
         @Override
-        public void answerBy(Reporter given) {
-            reporter = given;
+        public void setReporter(Reporter newReporter) {
+            reporter = newReporter;
         }
     }
 
-    private final class Backups implements BackupSource {
+    private final class FakeBackupSource implements BackupSource {
         @Override
         public void backUp(Target target) throws IOException {
-            Runnable midway = duringBackup;
-            if (midway == null) {
+            Runnable hook = duringBackup;
+            if (hook == null) {
                 throw new IOException("the ring is changing");
             }
             try (OutputStream out = target.open(() -> false)) {
                 out.write(1);
                 out.flush();
-                midway.run();
+                hook.run();
                 out.write(2);
             }
         }
@@ -322,8 +336,8 @@ public final class ApiServer implements AutoCloseable {
         }
 
         @Override
-        public Horizon horizon() {
-            return new Horizon("", "", false, 2, 1);
+        public RestoreConstraints restoreConstraints() {
+            return new RestoreConstraints("", "", false, 2, 1);
         }
     }
 }

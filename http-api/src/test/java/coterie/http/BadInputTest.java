@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** What a client can do wrong, and what it is told. */
 public class BadInputTest {
 
-    private static final String LARGE = "x".repeat(ApiServer.MAX_VALUE_BYTES + 1);
+    private static final String OVERSIZED_VALUE = "x".repeat(ApiServer.MAX_VALUE_BYTES + 1);
 
     private ApiServer api;
 
@@ -28,14 +28,14 @@ public class BadInputTest {
     }
 
     public static void assertProblem(
-            RawClient.Response response, int status, String code, String... inDetail) {
+            RawClient.Response response, int status, String code, String... expectedDetails) {
         assertThat(response.status()).as(response.text()).isEqualTo(status);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(response.json().get("type").asText()).isEqualTo("urn:coterie:problem:" + code);
         assertThat(response.json().get("status").asInt()).isEqualTo(status);
         assertThat(response.json().get("title").asText()).isNotEmpty();
         assertThat(response.json().get("detail").asText()).isNotEmpty();
-        for (String part : inDetail) {
+        for (String part : expectedDetails) {
             assertThat(response.json().get("detail").asText()).contains(part);
         }
     }
@@ -45,7 +45,7 @@ public class BadInputTest {
     }
 
     @Test
-    void malformedPathsNameTheOffender() {
+    void malformedPathErrorQuotesTheInvalidPart() {
         assertProblem(api.request("GET", "/v1/kv/b/a%zz"), 400, "bad-request", "%zz", "%25");
         assertProblem(api.request("GET", "/v1/kv/b/a%4"), 400, "bad-request", "%4");
         assertProblem(api.request("GET", "/v1/kv/b/%"), 400, "bad-request", "'%'");
@@ -69,51 +69,51 @@ public class BadInputTest {
     }
 
     @Test
-    void malformedHeadersNameTheOffender() {
-        String k = "/v1/kv/b/k";
+    void malformedHeaderErrorQuotesTheInvalidValue() {
+        String path = "/v1/kv/b/k";
         assertProblem(
-                api.request("GET", k, "Coterie-N: two"),
+                api.request("GET", path, "Coterie-N: two"),
                 400,
                 "bad-request",
                 "Coterie-N",
                 "'two'",
                 "1 to 3");
         assertProblem(
-                api.request("GET", k, "Coterie-R: most"),
+                api.request("GET", path, "Coterie-R: most"),
                 400,
                 "bad-request",
                 "Coterie-R",
                 "quorum or all");
-        assertProblem(api.put(k, "x", "Coterie-W:"), 400, "bad-request", "Coterie-W");
+        assertProblem(api.put(path, "x", "Coterie-W:"), 400, "bad-request", "Coterie-W");
         assertProblem(
-                api.request("GET", k, "Coterie-Quorum: soft"),
+                api.request("GET", path, "Coterie-Quorum: soft"),
                 400,
                 "bad-request",
                 "Coterie-Quorum",
                 "strict");
         assertProblem(
-                api.request("GET", k, "Coterie-Consistency: x"), 400, "bad-request", "eventual");
+                api.request("GET", path, "Coterie-Consistency: x"), 400, "bad-request", "eventual");
         for (String timeout : new String[] {"0", "60001", "-1", "5s", "99999999999999999999"}) {
             assertProblem(
-                    api.request("GET", k, "Coterie-Timeout-Ms: " + timeout),
+                    api.request("GET", path, "Coterie-Timeout-Ms: " + timeout),
                     400,
                     "bad-request",
                     "60000",
                     timeout);
         }
-        assertProblem(api.put(k, "x", "Content-Encoding: gzip"), 400, "bad-request", "gzip");
+        assertProblem(api.put(path, "x", "Content-Encoding: gzip"), 400, "bad-request", "gzip");
     }
 
     @Test
-    void quorumsOutOfRangeSayWhatIsAllowed() {
+    void outOfRangeQuorumErrorStatesTheAllowedRange() {
         RawClient.Response tooMany = api.request("GET", "/v1/kv/b/k", "Coterie-N: 4");
         assertProblem(tooMany, 400, "invalid-quorum", "Coterie-N is 4", "1 to 3");
         assertThat(tooMany.json().get("n").asInt()).isEqualTo(4);
         assertThat(tooMany.json().get("members").asInt()).isEqualTo(3);
 
-        RawClient.Response above = api.put("/v1/kv/b/k", "x", "Coterie-N: 2", "Coterie-W: 3");
-        assertProblem(above, 400, "invalid-quorum", "Coterie-W is 3", "1 to N, which is 2");
-        assertThat(above.json().toString()).contains("\"n\":2,\"r\":2,\"w\":3,\"members\":3");
+        RawClient.Response wAboveN = api.put("/v1/kv/b/k", "x", "Coterie-N: 2", "Coterie-W: 3");
+        assertProblem(wAboveN, 400, "invalid-quorum", "Coterie-W is 3", "1 to N, which is 2");
+        assertThat(wAboveN.json().toString()).contains("\"n\":2,\"r\":2,\"w\":3,\"members\":3");
 
         assertProblem(api.request("GET", "/v1/kv/b/k", "Coterie-N: 0"), 400, "invalid-quorum");
         assertProblem(api.request("GET", "/v1/kv/b/k", "Coterie-R: 0"), 400, "invalid-quorum");
@@ -127,7 +127,7 @@ public class BadInputTest {
     }
 
     @Test
-    void aNumberIsReportedAsItWasSent() {
+    void quorumErrorQuotesOverflowingNumberExactly() {
         RawClient.Response n = api.request("GET", "/v1/kv/b/k", "Coterie-N: 99999999999999999999");
         assertProblem(n, 400, "invalid-quorum", "Coterie-N is 99999999999999999999,");
         assertThat(n.text()).contains("\"n\":99999999999999999999,\"r\":2,\"w\":2,\"members\":3");
@@ -140,8 +140,8 @@ public class BadInputTest {
     }
 
     @Test
-    void contextsThatAreNotOfThisKeyAreRejected() {
-        String token = api.put("/v1/kv/b/k", "x").given("Coterie-Context");
+    void corruptContextOrContextOfAnotherKeyIsRejected() {
+        String token = api.put("/v1/kv/b/k", "x").requiredHeader("Coterie-Context");
         assertProblem(
                 api.put("/v1/kv/b/other", "y", "Coterie-Context: " + token),
                 400,
@@ -152,21 +152,21 @@ public class BadInputTest {
                 400,
                 "bad-request",
                 "another key");
-        for (int cut = 0; cut < token.length(); cut++) {
+        for (int length = 0; length < token.length(); length++) {
             assertProblem(
-                    api.put("/v1/kv/b/k", "y", "Coterie-Context: " + token.substring(0, cut)),
+                    api.put("/v1/kv/b/k", "y", "Coterie-Context: " + token.substring(0, length)),
                     400,
                     "bad-request");
         }
-        for (int at = 0; at < token.length(); at++) {
-            char other = token.charAt(at) == 'A' ? 'B' : 'A';
-            String altered = token.substring(0, at) + other + token.substring(at + 1);
+        for (int index = 0; index < token.length(); index++) {
+            char replacement = token.charAt(index) == 'A' ? 'B' : 'A';
+            String altered = token.substring(0, index) + replacement + token.substring(index + 1);
             assertProblem(
                     api.put("/v1/kv/b/k", "y", "Coterie-Context: " + altered), 400, "bad-request");
         }
-        String long1 = "A".repeat(ContextTokens.MAX_LENGTH + 1);
+        String tooLong = "A".repeat(ContextTokens.MAX_LENGTH + 1);
         assertProblem(
-                api.request("GET", "/v1/kv/b/k", "Coterie-Context: " + long1),
+                api.request("GET", "/v1/kv/b/k", "Coterie-Context: " + tooLong),
                 400,
                 "bad-request",
                 "characters");
@@ -175,7 +175,7 @@ public class BadInputTest {
     }
 
     @Test
-    void unknownPathsAndMethodsAreToldApart() {
+    void unknownPathReturns404AndUnknownMethodReturns405() {
         assertProblem(api.request("GET", "/v1/no-such"), 404, "not-found", "/v1/no-such");
         assertProblem(api.request("GET", "/v1/cluster/"), 404, "not-found");
         RawClient.Response post = api.request("POST", "/v1/strong/b/k");
@@ -188,7 +188,7 @@ public class BadInputTest {
     }
 
     @Test
-    void whatOnlyStrongKeysHavePointsToThem() {
+    void strongOnlyHeaderOnOrdinaryKeyIsRejectedWithAdvice() {
         for (String header :
                 List.of("Coterie-Consistency: linearizable", "If-Match: *", "If-None-Match: *")) {
             assertProblem(
@@ -202,7 +202,7 @@ public class BadInputTest {
     }
 
     @Test
-    void aKeyThatIsTooLongNamesTheLimit() {
+    void overlongKeyReturns414WithTheLimit() {
         RawClient.Response response = api.put("/v1/kv/b/" + "k".repeat(401), "x");
         assertProblem(response, 414, "key-too-long", "401", "400");
         assertThat(response.json().get("limit").asInt()).isEqualTo(400);
@@ -213,7 +213,7 @@ public class BadInputTest {
     }
 
     @Test
-    void headersThatAreTooLargeNameTheLimit() {
+    void oversizedHeadersReturn431WithTheLimit() {
         RawClient.Response response =
                 api.request("GET", "/v1/kv/b/k", "X-Large: " + "x".repeat(64 * 1024));
         assertProblem(response, 431, "headers-too-large", "32768");
@@ -221,15 +221,15 @@ public class BadInputTest {
     }
 
     @Test
-    void whatIsNotHttpIsABadRequest() {
-        for (String nonsense :
+    void malformedHttpReturns400() {
+        for (String garbage :
                 new String[] {
                     "GARBAGE\r\n\r\n", "GET /x HTTP/9.9.9\r\n\r\n", "\u0000\u0001\r\n\r\n"
                 }) {
             try (RawClient client = api.client()) {
-                client.send(nonsense);
+                client.send(garbage);
                 assertProblem(client.receive(), 400, "bad-request");
-                assertThat(client.isEnded()).isTrue();
+                assertThat(client.isClosedByServer()).isTrue();
             }
         }
         try (RawClient client = api.client()) {
@@ -243,7 +243,7 @@ public class BadInputTest {
     }
 
     @Test
-    void aValueThatIsAnnouncedTooLargeIsRejectedBeforeItsBody() {
+    void oversizedContentLengthIsRejectedBeforeTheBodyArrives() {
         try (RawClient client = api.client()) {
             client.send("PUT /v1/kv/b/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000000\r\n\r\n");
             RawClient.Response response = client.receive();
@@ -261,16 +261,16 @@ public class BadInputTest {
     void aChunkedValueIsRejectedAsSoonAsItIsTooLarge() {
         try (RawClient client = api.client()) {
             client.send("PUT /v1/kv/b/k HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
-            client.send("3E9\r\n" + LARGE + "\r\n");
+            client.send("3E9\r\n" + OVERSIZED_VALUE + "\r\n");
             assertProblem(client.receive(), 413, "value-too-large", "1000");
             client.send("0\r\n\r\n");
-            assertThat(client.isEnded()).isTrue();
+            assertThat(client.isClosedByServer()).isTrue();
         }
         assertThat(api.store.puts).isEmpty();
     }
 
     @Test
-    void whoExpectsToContinueIsToldOnceAllElseIsRight() {
+    void continueIsSentOnlyForValidRequests() {
         try (RawClient client = api.client()) {
             client.send(
                     "PUT /v1/kv/b/k HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
@@ -282,7 +282,7 @@ public class BadInputTest {
             client.send(
                     "PUT /v1/kv/b/k HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 1001\r\n\r\n");
             assertProblem(client.receive(), 413, "value-too-large");
-            assertThat(client.isEnded()).isTrue();
+            assertThat(client.isClosedByServer()).isTrue();
         }
         try (RawClient client = api.client()) {
             String quorum = "Coterie-W: 9\r\n";
@@ -291,19 +291,19 @@ public class BadInputTest {
                             + quorum
                             + "Content-Length: 2\r\n\r\n");
             assertProblem(client.receive(), 400, "invalid-quorum");
-            assertThat(client.isEnded()).isTrue();
+            assertThat(client.isClosedByServer()).isTrue();
         }
     }
 
     @Test
-    void whoExpectsAnythingElseIsRejected() {
+    void unsupportedExpectationReturns417() {
         RawClient.Response response = api.put("/v1/kv/b/k", "x", "Expect: foo");
         assertProblem(response, 417, "expectation-failed", "'foo'", "100-continue");
         assertThat(api.store.puts).isEmpty();
     }
 
     @Test
-    void whoAsksForAnotherProtocolIsServedInThisOne() {
+    void cleartextHttp2UpgradeIsIgnored() {
         String upgrade = "Upgrade: h2c\r\nConnection: Upgrade, HTTP2-Settings\r\n";
         try (RawClient client = api.client()) {
             client.send(
@@ -323,11 +323,11 @@ public class BadInputTest {
     }
 
     @Test
-    void aBodyThatStopsHalfWayIsNotStored() {
+    void truncatedBodyIsNotStored() {
         try (RawClient client = api.client()) {
             client.send("PUT /v1/kv/b/half HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nhalf");
             client.endOutput();
-            assertThat(client.isEnded()).isTrue();
+            assertThat(client.isClosedByServer()).isTrue();
         }
         try (RawClient client = api.client()) {
             client.send(
@@ -338,26 +338,26 @@ public class BadInputTest {
             client.send(
                     "PUT /v1/kv/b/half HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\nhalf\r\n");
             assertProblem(client.receive(), 400, "bad-request", "chunked encoding");
-            assertThat(client.isEnded()).isTrue();
+            assertThat(client.isClosedByServer()).isTrue();
         }
         assertThat(api.request("GET", "/v1/kv/b/half").status()).isEqualTo(404);
         assertThat(api.store.puts).isEmpty();
     }
 
     @Test
-    void aClientThatGoesAwayHarmsNobody() {
-        api.store.silent = true;
+    void disconnectedClientsDoNotAffectLaterRequests() {
+        api.store.dropsResponses = true;
         for (int i = 0; i < 10; i++) {
             RawClient client = api.client();
             client.send("GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n");
             client.reset();
         }
-        api.store.silent = false;
+        api.store.dropsResponses = false;
         assertThat(api.put("/v1/kv/b/k", "still here").status()).isEqualTo(204);
     }
 
     @Test
-    void aRejectedRequestLeavesItsConnectionInOrder() {
+    void connectionIsReusableAfterRejectedRequest() {
         try (RawClient client = api.client()) {
             assertProblem(
                     client.request("PUT", "/v1/kv/b/k", bytes("body"), "Coterie-W: 7"),

@@ -13,28 +13,32 @@ import org.jspecify.annotations.Nullable;
 
 /** Feeds and watches that a test responds to by hand. */
 public final class FakeFeeds implements ChangeFeeds {
-    public final BlockingQueue<Consumer<FeedOutcome>> pages = new LinkedBlockingQueue<>();
-    public final BlockingQueue<Runnable> signals = new LinkedBlockingQueue<>();
-    public final Semaphore cancelled = new Semaphore(0);
+    public final BlockingQueue<Consumer<FeedOutcome>> pageListeners = new LinkedBlockingQueue<>();
+    public final BlockingQueue<Runnable> watchListeners = new LinkedBlockingQueue<>();
+    public final Semaphore cancellations = new Semaphore(0);
 
     /** If set, the response to each request for a page. */
     public volatile @Nullable FeedOutcome outcome = FeedOutcome.Rejection.NO_FEED;
 
     @Override
     public Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener) {
-        FeedOutcome fixed = outcome;
-        if (fixed == null) {
-            pages.add(listener);
+        FeedOutcome fixedOutcome = outcome;
+        if (fixedOutcome == null) {
+            pageListeners.add(listener);
         } else {
-            listener.accept(fixed);
+            listener.accept(fixedOutcome);
         }
-        return cancelled::release;
+        return cancellations::release;
     }
 
     @Override
     public Runnable watch(
-            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal) {
-        signals.add(signal);
-        return cancelled::release;
+            Key key,
+            boolean isStrong,
+            @Nullable Stamp knownStamp,
+            long waitNanos,
+            Runnable onChange) {
+        watchListeners.add(onChange);
+        return cancellations::release;
     }
 }

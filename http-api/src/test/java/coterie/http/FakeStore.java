@@ -54,22 +54,22 @@ import org.jspecify.annotations.Nullable;
 public final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
 
     /** The members that run the previous release. */
-    public volatile List<NodeId> oldMembers = List.of();
+    public volatile List<NodeId> previousReleaseMembers = List.of();
 
     public static final NodeId N1 = new NodeId("n1");
 
     private final TreeMap<Key, StoredRecord> records = new TreeMap<>();
-    private final Counter dots = new Counter();
+    private final SequentialDotSource dotSource = new SequentialDotSource();
     public final List<GetRequest> gets = new ArrayList<>();
     public final List<PutRequest> puts = new ArrayList<>();
-    public final List<ListRequest> lists = new ArrayList<>();
+    public final List<ListRequest> listRequests = new ArrayList<>();
     public @Nullable ReadOutcome nextRead;
     public @Nullable WriteOutcome nextWrite;
     public @Nullable ListOutcome nextList;
-    public @Nullable NodeId standInForSecond;
-    public @Nullable ProposalResult nextDecision;
+    public @Nullable NodeId fallbackForN2;
+    public @Nullable ProposalResult nextProposalResult;
     public volatile @Nullable TransferStatus nextProgress;
-    public boolean silent;
+    public boolean dropsResponses;
 
     /** While this is set, responses to reads and writes wait in {@link #heldResponses}. */
     public volatile boolean holdsResponses;
@@ -77,43 +77,44 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public final BlockingQueue<Runnable> heldResponses = new LinkedBlockingQueue<>();
 
     /** The read, counted from 1, that ends in an exception. */
-    public volatile int brokenGet;
+    public volatile int failingGetNumber;
 
     /** Whether writes end in an exception. */
-    public volatile boolean breaksPuts;
+    public volatile boolean throwsOnPut;
 
     /** How long a write takes its caller. */
-    public volatile long writeNanos;
+    public volatile long writeDelayNanos;
 
     public volatile long clusterMillis = Value.NO_TIME;
     public volatile ClockStatus clockStatus = ClockStatus.HEALTHY;
 
-    private ClusterMetadata agreed;
-    private @Nullable ClusterMetadata ahead;
+    private ClusterMetadata metadata;
+    private @Nullable ClusterMetadata undeliveredMetadata;
 
     public FakeStore(int members) {
-        List<Member> all = new ArrayList<>();
+        List<Member> ringMembers = new ArrayList<>();
         for (int i = 1; i <= members; i++) {
-            all.add(Member.of(new NodeId("n" + i)));
+            ringMembers.add(Member.of(new NodeId("n" + i)));
         }
-        this.agreed = ClusterMetadata.initial(Ring.initial(all, 8));
+        this.metadata = ClusterMetadata.initial(Ring.initial(ringMembers, 8));
     }
 
-    private QuorumReceipt evidence(int required) {
-        return new QuorumReceipt(List.of(Target.primary(N1), second()), required, N1, Epoch.FIRST);
+    private QuorumReceipt receipt(int required) {
+        return new QuorumReceipt(
+                List.of(Target.primary(N1), secondReplica()), required, N1, Epoch.FIRST);
     }
 
-    private Target second() {
+    private Target secondReplica() {
         NodeId n2 = new NodeId("n2");
-        NodeId standIn = standInForSecond;
-        return standIn == null ? Target.primary(n2) : new Target(standIn, n2);
+        NodeId fallback = fallbackForN2;
+        return fallback == null ? Target.primary(n2) : new Target(fallback, n2);
     }
 
     private void respond(Runnable response) {
         if (holdsResponses) {
             heldResponses.add(response);
-        } else if (!silent) {
-            elsewhere(response);
+        } else if (!dropsResponses) {
+            runAsync(response);
         }
     }
 
@@ -129,20 +130,20 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                         stored, new Content("a/b", new byte[bytes]), null, null, null, null, 1));
     }
 
-    private static void elsewhere(Runnable task) {
+    private static void runAsync(Runnable task) {
         Thread.ofVirtual().start(task);
     }
 
     @Override
     public synchronized void get(GetRequest request, Consumer<ReadOutcome> listener) {
         gets.add(request);
-        if (gets.size() == brokenGet) {
+        if (gets.size() == failingGetNumber) {
             throw new IllegalStateException("on purpose");
         }
         ReadOutcome outcome =
                 nextRead != null
                         ? nextRead
-                        : new ReadOutcome.Read(siblings(request.key()), evidence(2));
+                        : new ReadOutcome.Read(siblings(request.key()), receipt(2));
         nextRead = null;
         respond(() -> listener.accept(outcome));
     }
@@ -155,10 +156,11 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     @Override
     public synchronized void put(PutRequest request, Consumer<WriteOutcome> listener) {
         puts.add(request);
-        if (breaksPuts) {
+        if (throwsOnPut) {
             throw new IllegalStateException("on purpose");
         }
-        for (long begun = System.nanoTime(); System.nanoTime() - begun < writeNanos; ) {
+        for (long startNanos = System.nanoTime();
+                System.nanoTime() - startNanos < writeDelayNanos; ) {
             Thread.onSpinWait();
         }
         WriteOutcome outcome = nextWrite != null ? nextWrite : write(request);
@@ -169,33 +171,37 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     private WriteOutcome write(PutRequest request) {
         Value value = ((KeyWrite.Store) request.action()).value();
         StoredRecord record = records.get(request.key());
-        RecordLookup held =
+        RecordLookup current =
                 record == null ? RecordLookup.Missing.MISSING : new RecordLookup.Found(record);
         CoordinatedWrite write =
                 new CoordinatedWrite(
-                        request.seen(),
+                        request.context(),
                         value,
                         1_795_255_200_123L,
                         3,
                         new SiblingLimits(4, 16 << 20));
-        return switch (write.apply(held, dots)) {
+        return switch (write.apply(current, dotSource)) {
             case Change.Store store -> {
                 records.put(request.key(), store.record());
-                yield new WriteOutcome.Written(store.answer(), evidence(2));
+                yield new WriteOutcome.Written(store.clientContext(), receipt(2));
             }
-            case Change.WriteRejection reject -> new WriteOutcome.Refused(reject);
-            case Change.Keep _, Change.Remove _, Change.Differs _, Change.Dropped _ ->
+            case Change.WriteRejection rejection -> new WriteOutcome.Rejected(rejection);
+            case Change.Unchanged _,
+                    Change.Remove _,
+                    Change.VersionMismatch _,
+                    Change.HintDropped _ ->
                     throw new IllegalStateException("a write always stores");
         };
     }
 
     @Override
-    public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
+    public void readReplica(
+            Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
         ReadOutcome outcome =
                 new ReadOutcome.Read(
                         siblings(key),
                         new QuorumReceipt(List.of(Target.primary(member)), 1, N1, Epoch.FIRST));
-        elsewhere(() -> listener.accept(outcome));
+        runAsync(() -> listener.accept(outcome));
     }
 
     @Override
@@ -204,16 +210,14 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                 records.keySet().stream()
                         .map(key ->
                                 new RangeOutcome.Entry(
-                                        key,
-                                        new ReadOutcome.Read(siblings(key), evidence(2)),
-                                        null))
+                                        key, new ReadOutcome.Read(siblings(key), receipt(2)), null))
                         .toList();
-        elsewhere(() -> listener.accept(new RangeOutcome.Page(entries, request.from())));
+        runAsync(() -> listener.accept(new RangeOutcome.Page(entries, request.from())));
     }
 
     @Override
     public synchronized void list(ListRequest request, Consumer<ListOutcome> listener) {
-        lists.add(request);
+        listRequests.add(request);
         List<byte[]> keys =
                 records.entrySet().stream()
                         .filter(entry -> entry.getKey().bucket().equals(request.bucket()))
@@ -235,7 +239,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                         : new ListOutcome.Listed(
                                 page, page.size() < keys.size() ? page.getLast() : null);
         nextList = null;
-        elsewhere(() -> listener.accept(outcome));
+        runAsync(() -> listener.accept(outcome));
     }
 
     @Override
@@ -254,46 +258,50 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     @Override
-    public Epoch highestEpochHeard() {
+    public Epoch highestKnownEpoch() {
         return ring().epoch();
     }
 
     @Override
-    public synchronized ClusterMetadata agreed() {
-        return agreed;
+    public synchronized ClusterMetadata metadata() {
+        return metadata;
     }
 
     @Override
     public synchronized void propose(
             Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-        ProposalResult next = nextDecision;
-        ProposalResult decision = next == null ? decide(command) : next;
-        elsewhere(() -> listener.accept(decision));
+        ProposalResult next = nextProposalResult;
+        ProposalResult decision = next == null ? applyProposal(command) : next;
+        runAsync(() -> listener.accept(decision));
     }
 
     @Override
     public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
-        return dead.containsAll(oldMembers);
+        return dead.containsAll(previousReleaseMembers);
     }
 
     /** As a cluster of which every member answers would. */
-    private ProposalResult decide(Command command) {
-        CommandResult applied = (ahead == null ? agreed : ahead).apply(command);
-        agreed = applied.state();
-        ahead = null;
-        return applied.rejected() == null
-                ? new ProposalResult.Agreed(agreed)
-                : new ProposalResult.Rejected(applied.rejected());
+    private ProposalResult applyProposal(Command command) {
+        CommandResult applied =
+                (undeliveredMetadata == null ? metadata : undeliveredMetadata).apply(command);
+        metadata = applied.state();
+        undeliveredMetadata = null;
+        return applied.rejection() == null
+                ? new ProposalResult.Committed(metadata)
+                : new ProposalResult.Rejected(applied.rejection());
     }
 
     /** From now on this node is behind: the cluster agrees on this, and it does not hear of it. */
-    public synchronized void missNews(Command command) {
-        ahead = (ahead == null ? agreed : ahead).apply(command).state();
+    public synchronized void commitWithoutNotifying(Command command) {
+        undeliveredMetadata =
+                (undeliveredMetadata == null ? metadata : undeliveredMetadata)
+                        .apply(command)
+                        .state();
     }
 
     /** Has a command agreed on at once. */
-    public synchronized void agree(Command command) {
-        agreed = agreed.apply(command).state();
+    public synchronized void commit(Command command) {
+        metadata = metadata.apply(command).state();
     }
 
     @Override
@@ -304,16 +312,16 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
 
     @Override
     public Topology topology() {
-        return agreed().membership().topology();
+        return metadata().membership().topology();
     }
 
     @Override
-    public @Nullable TransferStatus progress() {
+    public @Nullable TransferStatus ringChangeProgress() {
         return nextProgress;
     }
 
     @Override
-    public long silentNanos(NodeId member) {
+    public long unreachableNanos(NodeId member) {
         return isReachable(member) ? 0 : 75_999_999_999L;
     }
 
@@ -322,7 +330,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         return !member.value().equals("n3");
     }
 
-    private static final class Counter implements DotSource {
+    private static final class SequentialDotSource implements DotSource {
         private long last;
 
         @Override
@@ -331,17 +339,17 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         }
 
         @Override
-        public long last() {
+        public long lastCounter() {
             return last;
         }
 
         @Override
-        public long next() {
+        public long nextCounter() {
             return ++last;
         }
 
         @Override
-        public void renew() {
+        public void renewIncarnation() {
             throw new IllegalStateException("nobody else issues dots here");
         }
     }

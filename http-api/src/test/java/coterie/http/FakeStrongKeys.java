@@ -36,15 +36,15 @@ public final class FakeStrongKeys implements StrongKeys {
     private final TreeMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private long writes;
     public final List<StrongRequest> requests = new ArrayList<>();
-    public final List<ListRequest> lists = new ArrayList<>();
+    public final List<ListRequest> listRequests = new ArrayList<>();
 
     /** What the next request ends in, whatever it asks for. */
-    public @Nullable StrongOutcome next;
+    public @Nullable StrongOutcome nextOutcome;
 
     final List<TransactionRequest> transactions = new ArrayList<>();
 
     /** What the next transactions end in; any further one commits and changes nothing. */
-    public final Queue<TransactionOutcome> decisions = new ConcurrentLinkedQueue<>();
+    public final Queue<TransactionOutcome> nextTransactionOutcomes = new ConcurrentLinkedQueue<>();
 
     /** Runs once, between the next request and its response. */
     public volatile @Nullable Runnable beforeNextResponse;
@@ -56,54 +56,54 @@ public final class FakeStrongKeys implements StrongKeys {
     public @Nullable ListOutcome nextList;
 
     @Override
-    public synchronized void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
+    public synchronized void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
         requests.add(request);
         notifyAll();
-        StrongOutcome.Found present = values.get(request.key());
+        StrongOutcome.Found current = values.get(request.key());
         StrongOutcome outcome;
-        if (next != null) {
-            outcome = next;
-            next = null;
+        if (nextOutcome != null) {
+            outcome = nextOutcome;
+            nextOutcome = null;
         } else if (!(request.action() instanceof StrongRequest.Change change)) {
-            outcome = present == null ? StrongOutcome.Absent.ABSENT : present;
+            outcome = current == null ? StrongOutcome.Absent.ABSENT : current;
         } else {
-            outcome = change(request.key(), change, present);
+            outcome = change(request.key(), change, current);
         }
-        Runnable before = Objects.requireNonNullElse(beforeNextResponse, () -> {});
+        Runnable hook = Objects.requireNonNullElse(beforeNextResponse, () -> {});
         beforeNextResponse = null;
         Thread.ofVirtual()
                 .start(() -> {
-                    before.run();
+                    hook.run();
                     listener.accept(outcome);
                 });
     }
 
     /** Waits until so many requests have come, and fails where they do not. */
     public synchronized void awaitRequests(int count) throws InterruptedException {
-        long end = System.nanoTime() + TIMEOUT.toNanos();
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (requests.size() < count) {
-            long leftMillis = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-            if (leftMillis <= 0) {
+            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+            if (remainingMillis <= 0) {
                 throw new AssertionError("only " + requests.size() + " requests came");
             }
-            wait(leftMillis);
+            wait(remainingMillis);
         }
     }
 
     private StrongOutcome change(
-            Key key, StrongRequest.Change change, StrongOutcome.@Nullable Found present) {
-        Version version = present == null ? null : present.version();
-        boolean holds =
+            Key key, StrongRequest.Change change, StrongOutcome.@Nullable Found current) {
+        Version version = current == null ? null : current.version();
+        boolean isConditionMet =
                 switch (change.condition()) {
                     case Condition.Always _ -> true;
                     case Condition.Absent _ -> version == null;
-                    case Condition.Unchanged unchanged -> unchanged.since().equals(version);
+                    case Condition.Unchanged unchanged -> unchanged.version().equals(version);
                 };
-        if (!holds) {
+        if (!isConditionMet) {
             return new StrongOutcome.ConditionFailed(version);
         }
         Content content = change.value() instanceof Content value ? value : null;
-        if (content == null && present == null) {
+        if (content == null && current == null) {
             return new StrongOutcome.Changed(null);
         }
         Version written = new Version(0xC0FFEE, ++writes);
@@ -122,7 +122,7 @@ public final class FakeStrongKeys implements StrongKeys {
 
     @Override
     public synchronized void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
-        lists.add(request);
+        listRequests.add(request);
         byte[] prefix = request.prefix();
         byte[] after = request.after();
         List<byte[]> keys =
@@ -154,7 +154,7 @@ public final class FakeStrongKeys implements StrongKeys {
         transactions.add(request);
         TransactionOutcome outcome =
                 Objects.requireNonNullElse(
-                        decisions.poll(),
+                        nextTransactionOutcomes.poll(),
                         new TransactionOutcome.Committed(new Version(0xC0FFEE, 0)));
         Thread.ofVirtual().start(() -> listener.accept(outcome));
     }

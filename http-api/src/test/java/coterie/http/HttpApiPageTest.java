@@ -64,23 +64,23 @@ class HttpApiPageTest {
         return routes;
     }
 
-    private static Set<String> routesOfPage(String heading) {
+    private static Set<String> documentedRoutes(String heading) {
         Set<String> routes = new TreeSet<>();
         for (List<String> row : PAGE.rows(heading)) {
-            for (String method : ManualPage.code(row.get(0))) {
-                ManualPage.code(row.get(1)).forEach(path -> routes.add(method + " " + path));
+            for (String method : ManualPage.codeSpans(row.get(0))) {
+                ManualPage.codeSpans(row.get(1)).forEach(path -> routes.add(method + " " + path));
             }
         }
         return routes;
     }
 
     @Test
-    void thePageNamesEveryRoute() {
-        assertThat(routesOfPage("## Routes")).isEqualTo(routes());
+    void pageListsEveryRoute() {
+        assertThat(documentedRoutes("## Routes")).isEqualTo(routes());
     }
 
     @Test
-    void theDescriptionForMachinesNamesEveryRoute() {
+    void openApiListsEveryRoute() {
         Set<String> described = new TreeSet<>();
         OpenApi.DOCUMENT
                 .get("paths")
@@ -100,28 +100,28 @@ class HttpApiPageTest {
     }
 
     @Test
-    void thePageNamesEveryHeader() throws IOException {
-        Set<String> ofCode = new TreeSet<>();
+    void pageListsEveryHeader() throws IOException {
+        Set<String> inCode = new TreeSet<>();
         Path sources = Path.of("src", "main", "java", "coterie", "http");
         try (Stream<Path> files = Files.walk(sources)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 HEADER.matcher(Files.readString(file))
                         .results()
-                        .flatMap(found -> Stream.of(found.group(1), found.group(2), found.group(3)))
+                        .flatMap(match -> Stream.of(match.group(1), match.group(2), match.group(3)))
                         .filter(name -> name != null && !name.equals("CLOSE")) // a value
-                        .forEach(name -> ofCode.add(lowerCase(name)));
+                        .forEach(name -> inCode.add(lowerCase(name)));
             }
         }
-        ofCode.add("traceparent"); // OpenTelemetry reads it
+        inCode.add("traceparent"); // OpenTelemetry reads it
 
-        Set<String> ofPage = new TreeSet<>();
+        Set<String> documented = new TreeSet<>();
         for (String heading : List.of("## Request headers", "## Response headers")) {
             PAGE.rows(heading)
                     .forEach(row ->
-                            ManualPage.code(row.getFirst())
-                                    .forEach(name -> ofPage.add(lowerCase(name))));
+                            ManualPage.codeSpans(row.getFirst())
+                                    .forEach(name -> documented.add(lowerCase(name))));
         }
-        assertThat(ofPage).isEqualTo(ofCode);
+        assertThat(documented).isEqualTo(inCode);
     }
 
     private static String lowerCase(String header) {
@@ -129,8 +129,8 @@ class HttpApiPageTest {
     }
 
     @Test
-    void thePageNamesEveryProblemWithItsStatus() {
-        List<String> ofCode =
+    void pageListsEveryProblemWithItsStatus() {
+        List<String> inCode =
                 Arrays.stream(ProblemCode.values())
                         .map(code -> code.status() + " " + code.code())
                         .toList();
@@ -139,16 +139,17 @@ class HttpApiPageTest {
                                 .map(row ->
                                         String.join(
                                                 " ",
-                                                ManualPage.code(row.get(0) + " " + row.get(1))))
+                                                ManualPage.codeSpans(
+                                                        row.get(0) + " " + row.get(1))))
                                 .toList())
-                .containsExactlyInAnyOrderElementsOf(ofCode);
+                .containsExactlyInAnyOrderElementsOf(inCode);
     }
 
     @Test
-    void thePageSaysHowEachReplicaMayStand() {
+    void pageListsEveryReplicaState() {
         assertThat(
                         PAGE.rows("## Quorum failures").stream()
-                                .flatMap(row -> ManualPage.code(row.getFirst()).stream())
+                                .flatMap(row -> ManualPage.codeSpans(row.getFirst()).stream())
                                 .toList())
                 .containsExactlyInAnyOrderElementsOf(
                         Arrays.stream(ReplicaState.values())
@@ -157,7 +158,7 @@ class HttpApiPageTest {
     }
 
     @Test
-    void thePageHasTheLimitsThatTheCodeHas() {
+    void documentedLimitsMatchTheCode() {
         Map<String, Integer> limits =
                 Map.of(
                         "bucket name", Key.MAX_BUCKET_LENGTH,
@@ -176,15 +177,16 @@ class HttpApiPageTest {
     }
 
     @Test
-    void thePageNamesEveryStatusOfSuccess() {
+    void pageListsEverySuccessStatus() {
         Set<String> described = new TreeSet<>();
         OpenApi.DOCUMENT
                 .get("paths")
                 .findValues("responses")
                 .forEach(responses -> responses.fieldNames().forEachRemaining(described::add));
         described.removeIf(status -> !status.matches("[123].*"));
-        Set<String> ofPage = new TreeSet<>();
-        PAGE.rows("## Statuses").forEach(row -> ofPage.addAll(ManualPage.code(row.getFirst())));
-        assertThat(ofPage).isEqualTo(described);
+        Set<String> documented = new TreeSet<>();
+        PAGE.rows("## Statuses")
+                .forEach(row -> documented.addAll(ManualPage.codeSpans(row.getFirst())));
+        assertThat(documented).isEqualTo(described);
     }
 }

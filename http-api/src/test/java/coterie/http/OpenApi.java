@@ -19,7 +19,7 @@ final class OpenApi {
     static final JsonNode DOCUMENT = read("openapi.json");
 
     /** No operation names them, since any answer may have them. */
-    private static final Set<String> GENERAL =
+    private static final Set<String> COMMON_HEADERS =
             Set.of(
                     "date",
                     "cache-control",
@@ -33,7 +33,7 @@ final class OpenApi {
                     "x-request-id");
 
     /** Any request may be answered so, which is the operations' {@code default}. */
-    private static final Set<Integer> ANY = Set.of(400, 414, 417, 431, 500);
+    private static final Set<Integer> DEFAULT_STATUSES = Set.of(400, 414, 417, 431, 500);
 
     private OpenApi() {}
 
@@ -46,26 +46,31 @@ final class OpenApi {
     }
 
     /** Fails where an answer has a status, header or member that its operation does not name. */
-    static void assertDescribed(String method, String target, RawClient.Response answer) {
+    static void assertMatchesSpecification(
+            String method, String target, RawClient.Response actual) {
         JsonNode operation = operation(method, target);
-        String asked = method + " " + target.substring(0, Math.min(target.length(), 80));
+        String request = method + " " + target.substring(0, Math.min(target.length(), 80));
         if (operation == null) {
-            assertThat(answer.status()).as(asked).isBetween(400, 500);
+            assertThat(actual.status()).as(request).isBetween(400, 500);
             return;
         }
         JsonNode responses = operation.get("responses");
-        JsonNode named = responses.get(Integer.toString(answer.status()));
+        JsonNode declared = responses.get(Integer.toString(actual.status()));
         JsonNode response =
-                named == null && ANY.contains(answer.status()) ? responses.get("default") : named;
-        assertThat(response).as(asked + " answers " + answer.status()).isNotNull();
+                declared == null && DEFAULT_STATUSES.contains(actual.status())
+                        ? responses.get("default")
+                        : declared;
+        assertThat(response).as(request + " answers " + actual.status()).isNotNull();
         JsonNode described = resolved(response);
-        for (String header : answer.headers().keySet()) {
-            assertThat(GENERAL.contains(header) || names(described.path("headers"), header))
-                    .as(asked + " answers " + answer.status() + " with " + header)
+        for (String header : actual.headers().keySet()) {
+            assertThat(
+                            COMMON_HEADERS.contains(header)
+                                    || declaresHeader(described.path("headers"), header))
+                    .as(request + " answers " + actual.status() + " with " + header)
                     .isTrue();
         }
-        if (answer.body().length > 0) {
-            assertBody(asked, described.path("content"), answer);
+        if (actual.body().length > 0) {
+            assertBody(request, described.path("content"), actual);
         }
     }
 
@@ -86,18 +91,18 @@ final class OpenApi {
         return null;
     }
 
-    private static boolean names(JsonNode headers, String lowerCase) {
+    private static boolean declaresHeader(JsonNode headers, String name) {
         return headers.properties().stream()
-                .anyMatch(header -> header.getKey().equalsIgnoreCase(lowerCase));
+                .anyMatch(header -> header.getKey().equalsIgnoreCase(name));
     }
 
-    private static void assertBody(String asked, JsonNode content, RawClient.Response answer) {
-        String type = answer.given("Content-Type").replaceFirst(";.*", "");
+    private static void assertBody(String request, JsonNode content, RawClient.Response response) {
+        String type = response.requiredHeader("Content-Type").replaceFirst(";.*", "");
         JsonNode described = content.has(type) ? content.get(type) : content.get("*/*");
-        assertThat(described).as(asked + " answers with " + type).isNotNull();
+        assertThat(described).as(request + " answers with " + type).isNotNull();
         if (type.endsWith("json") && !type.endsWith("ndjson") && content.has(type)) {
-            assertThat(difference(described.get("schema"), answer.json(), "$"))
-                    .as(asked + " answers " + answer.text())
+            assertThat(findViolation(described.get("schema"), response.json(), "$"))
+                    .as(request + " answers " + response.text())
                     .isNull();
         }
     }
@@ -111,58 +116,63 @@ final class OpenApi {
      * The first place at which a value is not as its schema says, or null. It knows as much of JSON
      * Schema as the document uses, and takes a member that no schema names for a difference.
      */
-    private static @Nullable String difference(JsonNode reference, JsonNode value, String at) {
+    private static @Nullable String findViolation(
+            JsonNode reference, JsonNode value, String jsonPath) {
         JsonNode schema = resolved(reference);
         if (schema.has("oneOf")) {
-            for (JsonNode one : schema.get("oneOf")) {
-                if (difference(one, value, at) == null) {
+            for (JsonNode alternative : schema.get("oneOf")) {
+                if (findViolation(alternative, value, jsonPath) == null) {
                     return null;
                 }
             }
-            return at + " is none of " + schema.get("oneOf");
+            return jsonPath + " is none of " + schema.get("oneOf");
         }
         boolean listed = !schema.has("enum");
         for (JsonNode allowed : schema.path("enum")) {
             listed |= allowed.equals(value);
         }
-        if (!listed || !isOf(schema.path("type"), value)) {
-            return at + " is " + value + ", which is not " + schema;
+        if (!listed || !hasType(schema.path("type"), value)) {
+            return jsonPath + " is " + value + ", which is not " + schema;
         }
         for (JsonNode name : schema.path("required")) {
             if (value.isObject() && !value.has(name.textValue())) {
-                return at + " lacks " + name;
+                return jsonPath + " lacks " + name;
             }
         }
         for (int i = 0; schema.has("items") && i < value.size(); i++) {
-            String found = difference(schema.get("items"), value.get(i), at + "[" + i + "]");
-            if (found != null) {
-                return found;
+            String violation =
+                    findViolation(schema.get("items"), value.get(i), jsonPath + "[" + i + "]");
+            if (violation != null) {
+                return violation;
             }
         }
-        return value.isObject() && schema.has("type") ? inMembers(schema, value, at) : null;
+        return value.isObject() && schema.has("type")
+                ? findFieldViolation(schema, value, jsonPath)
+                : null;
     }
 
-    private static @Nullable String inMembers(JsonNode schema, JsonNode value, String at) {
-        for (Map.Entry<String, JsonNode> member : value.properties()) {
-            String inside = at + "." + member.getKey();
-            JsonNode named = schema.path("properties").get(member.getKey());
-            JsonNode described = named == null ? schema.get("additionalProperties") : named;
+    private static @Nullable String findFieldViolation(
+            JsonNode schema, JsonNode value, String jsonPath) {
+        for (Map.Entry<String, JsonNode> field : value.properties()) {
+            String fieldPath = jsonPath + "." + field.getKey();
+            JsonNode declared = schema.path("properties").get(field.getKey());
+            JsonNode described = declared == null ? schema.get("additionalProperties") : declared;
             if (described == null) {
-                return inside + " is not described";
+                return fieldPath + " is not described";
             }
-            String found = difference(described, member.getValue(), inside);
-            if (found != null) {
-                return found;
+            String violation = findViolation(described, field.getValue(), fieldPath);
+            if (violation != null) {
+                return violation;
             }
         }
         return null;
     }
 
     /** Whether the value is of the type, or of one of the types; all are where none is given. */
-    private static boolean isOf(JsonNode type, JsonNode value) {
+    private static boolean hasType(JsonNode type, JsonNode value) {
         if (type.isArray()) {
-            for (JsonNode one : type) {
-                if (isOf(one, value)) {
+            for (JsonNode alternative : type) {
+                if (hasType(alternative, value)) {
                     return true;
                 }
             }

@@ -49,7 +49,7 @@ public final class RawClient implements AutoCloseable {
         }
 
         /** The header, which must be there. */
-        public String given(String name) {
+        public String requiredHeader(String name) {
             String value = header(name);
             if (value == null) {
                 throw new AssertionError("no " + name + " among " + headers);
@@ -70,8 +70,8 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    public RawClient send(String head) {
-        return send(head.getBytes(StandardCharsets.ISO_8859_1));
+    public RawClient send(String text) {
+        return send(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     public RawClient send(byte[] bytes) {
@@ -99,24 +99,24 @@ public final class RawClient implements AutoCloseable {
 
     public Response request(
             String method, String target, byte @Nullable [] body, String... headers) {
-        StringBuilder head =
+        StringBuilder text =
                 new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: localhost\r\n");
         for (String header : headers) {
-            head.append(header).append("\r\n");
+            text.append(header).append("\r\n");
         }
         if (body != null) {
-            head.append("Content-Length: ").append(body.length).append("\r\n");
+            text.append("Content-Length: ").append(body.length).append("\r\n");
         }
-        send(head.append("\r\n").toString());
+        send(text.append("\r\n").toString());
         if (body != null) {
             send(body);
         }
-        Response response = method.equals("HEAD") ? receiveHead() : receive();
-        OpenApi.assertDescribed(method, target, response);
+        Response response = method.equals("HEAD") ? receiveHeaders() : receive();
+        OpenApi.assertMatchesSpecification(method, target, response);
         return response;
     }
 
-    Response receiveHead() {
+    Response receiveHeaders() {
         return read(false);
     }
 
@@ -126,10 +126,10 @@ public final class RawClient implements AutoCloseable {
 
     private Response read(boolean withBody) {
         try {
-            String statusLine = line();
+            String statusLine = readLine();
             int status = Integer.parseInt(statusLine.split(" ", 3)[1]);
             Map<String, String> headers = new TreeMap<>();
-            for (String line = line(); !line.isEmpty(); line = line()) {
+            for (String line = readLine(); !line.isEmpty(); line = readLine()) {
                 int colon = line.indexOf(':');
                 headers.put(
                         line.substring(0, colon).toLowerCase(Locale.ROOT),
@@ -137,7 +137,7 @@ public final class RawClient implements AutoCloseable {
             }
             boolean bodiless = !withBody || status == 204 || status == 304 || status == 100;
             if (!bodiless && headers.containsKey("transfer-encoding")) {
-                return new Response(status, headers, chunks());
+                return new Response(status, headers, readChunks());
             }
             int length =
                     bodiless ? 0 : Integer.parseInt(headers.getOrDefault("content-length", "0"));
@@ -147,16 +147,16 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    private byte[] chunks() throws IOException {
+    private byte[] readChunks() throws IOException {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        for (int length = -1; length != 0; line()) {
-            length = Integer.parseInt(line(), 16);
+        for (int length = -1; length != 0; readLine()) {
+            length = Integer.parseInt(readLine(), 16);
             body.writeBytes(in.readNBytes(length));
         }
         return body.toByteArray();
     }
 
-    private String line() throws IOException {
+    private String readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         int next = in.read();
         while (next != '\n') {
@@ -172,7 +172,7 @@ public final class RawClient implements AutoCloseable {
     }
 
     /** Whether the other side has closed, without a byte more. */
-    boolean isEnded() {
+    boolean isClosedByServer() {
         try {
             return in.read() < 0;
         } catch (IOException e) {

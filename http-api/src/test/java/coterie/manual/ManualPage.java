@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 public final class ManualPage {
 
     /** Set to true, it has tables that are made of the code written again. */
-    private static final boolean RENEWS = Boolean.getBoolean("coterie.renew");
+    private static final boolean REGENERATE = Boolean.getBoolean("coterie.renew");
 
     private static final Path DOCS =
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root"))).resolve("docs");
@@ -50,9 +50,10 @@ public final class ManualPage {
         if (from < 0) {
             throw new IllegalArgumentException("the page has no heading '" + heading + "'");
         }
-        String rank = heading.substring(0, heading.indexOf(' '));
+        String headingMarker = heading.substring(0, heading.indexOf(' '));
         int to = from + 1;
-        while (to < lines.size() && !lines.get(to).matches("#{2," + rank.length() + "} .*")) {
+        while (to < lines.size()
+                && !lines.get(to).matches("#{2," + headingMarker.length() + "} .*")) {
             to++;
         }
         return lines.subList(from + 1, to);
@@ -64,8 +65,8 @@ public final class ManualPage {
         List<List<String>> rows = new ArrayList<>();
         for (int i = 0; i < section.size(); i++) {
             String line = section.get(i);
-            boolean isHead = i + 1 < section.size() && section.get(i + 1).startsWith("| ---");
-            if (line.startsWith("| ") && !line.startsWith("| ---") && !isHead) {
+            boolean isHeaderRow = i + 1 < section.size() && section.get(i + 1).startsWith("| ---");
+            if (line.startsWith("| ") && !line.startsWith("| ---") && !isHeaderRow) {
                 String inner = line.substring(1, line.lastIndexOf('|'));
                 rows.add(Arrays.stream(inner.split("\\|", -1)).map(String::strip).toList());
             }
@@ -87,15 +88,15 @@ public final class ManualPage {
         while (to < section.size() && section.get(to).startsWith("|")) {
             to++;
         }
-        List<String> there = section.subList(from, to);
-        if (!RENEWS) {
-            assertThat(there)
+        List<String> existingTable = section.subList(from, to);
+        if (!REGENERATE) {
+            assertThat(existingTable)
                     .as("%s of %s; -Dcoterie.renew=true has the test write it", heading, file)
                     .isEqualTo(table);
             return;
         }
-        there.clear();
-        there.addAll(table);
+        existingTable.clear();
+        existingTable.addAll(table);
         try {
             Files.write(file, lines);
         } catch (IOException e) {
@@ -104,9 +105,9 @@ public final class ManualPage {
     }
 
     /** What stands in a cell or a line as code, in order. */
-    public static Set<String> code(String text) {
+    public static Set<String> codeSpans(String text) {
         Set<String> code = new LinkedHashSet<>();
-        CODE.matcher(text).results().map((MatchResult found) -> found.group(1)).forEach(code::add);
+        CODE.matcher(text).results().map((MatchResult match) -> match.group(1)).forEach(code::add);
         return code;
     }
 }

@@ -32,12 +32,12 @@ class BackgroundAppenderTest {
     }
 
     @Test
-    void aFullQueueKeepsRoomForImportantLinesAndReportsWhatItDropped() {
+    void fullQueueReservesCapacityForImportantLinesAndReportsDroppedLines() {
         LoggerContext context = new LoggerContext();
         context.setMDCAdapter(new LogbackMDCAdapter());
         BlockedOutput output = new BlockedOutput();
         output.start();
-        BackgroundAppender appender = BackgroundAppender.around(output, context);
+        BackgroundAppender appender = BackgroundAppender.wrap(output, context);
         Logger log = context.getLogger(Logger.ROOT_LOGGER_NAME);
         log.addAppender(appender);
         log.info("first");
@@ -50,7 +50,7 @@ class BackgroundAppenderTest {
         for (int i = 0; i < RESERVED_LINES; i++) {
             log.warn("warning");
         }
-        var flushed = appender.flushed();
+        var flushed = appender.whenFlushed();
         assertThat(flushed).isNotDone();
         output.released.complete(true);
         flushed.join();

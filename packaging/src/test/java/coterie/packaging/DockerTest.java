@@ -36,7 +36,7 @@ class DockerTest {
         return Files.readString(Shell.ROOT.resolve("Dockerfile")).replace("\\\n", "");
     }
 
-    private static JsonNode compose(String pointer) throws IOException {
+    private static JsonNode composeFileAt(String pointer) throws IOException {
         return new YAMLMapper()
                 .readTree(Shell.ROOT.resolve("compose.yaml").toFile())
                 .requiredAt(pointer);
@@ -48,7 +48,7 @@ class DockerTest {
                 .matcher(dockerfile())
                 .results()
                 .forEach(variable -> environment.put(variable.group(1), variable.group(2)));
-        compose("/x-node/environment")
+        composeFileAt("/x-node/environment")
                 .forEachEntry((name, value) -> environment.put(name, value.asText()));
         return environment;
     }
@@ -57,7 +57,7 @@ class DockerTest {
     void eachServiceIsAnInitialMemberWithItsOwnVolumeAndLoopbackPort() throws IOException {
         Map<String, String> environment = containerEnvironment();
         for (String id : NODES) {
-            JsonNode service = compose("/services/" + id);
+            JsonNode service = composeFileAt("/services/" + id);
             assertThat(service.get("command"))
                     .map(JsonNode::asText)
                     .containsExactly("serve", "--id", id);
@@ -67,8 +67,9 @@ class DockerTest {
 
             NodeIdentity node = Configuration.from(sources).identity();
 
-            assertThat(node.cluster()).hasSameSizeAs(NODES);
-            assertThat(node.cluster().get(node.id())).hasToString(id + ":" + node.peer().port());
+            assertThat(node.initialMembers()).hasSameSizeAs(NODES);
+            assertThat(node.initialMembers().get(node.id()))
+                    .hasToString(id + ":" + node.peer().port());
             assertThat(service.get("ports"))
                     .map(JsonNode::asText)
                     .containsExactly(id.replace("n", "127.0.0.1:810") + ":" + node.http().port());
@@ -94,7 +95,7 @@ class DockerTest {
         List<Process> nodes = new ArrayList<>();
         try {
             for (String id : NODES) {
-                nodes.add(container(id).start("exec unpacked/coterie serve --id " + id));
+                nodes.add(containerShell(id).start("exec unpacked/coterie serve --id " + id));
             }
             for (Process node : nodes) {
                 assertThat(
@@ -108,7 +109,7 @@ class DockerTest {
                     curl -fsS --noproxy '*' --retry 5 -X PUT -H 'Coterie-W: 3' -d tea http://n1:8101/v1/kv/carts/ann
                     unpacked/coterie get carts ann --url http://n3:8101
                     """;
-            assertThat(shell.run(onLoopback(requests))).contains("tea");
+            assertThat(shell.run(withLoopbackHosts(requests))).contains("tea");
         } finally {
             for (Process node : nodes) {
                 node.destroyForcibly().waitFor();
@@ -116,19 +117,19 @@ class DockerTest {
         }
     }
 
-    private Shell container(String id) throws IOException {
+    private Shell containerShell(String id) throws IOException {
         Shell shell = new Shell(directory);
         for (Map.Entry<String, String> variable : containerEnvironment().entrySet()) {
             shell =
                     shell.with(
                             variable.getKey(),
-                            onLoopback(variable.getValue().replace("0.0.0.0", id)));
+                            withLoopbackHosts(variable.getValue().replace("0.0.0.0", id)));
         }
         return shell.with("COTERIE_DATA", directory.resolve(id));
     }
 
     /** Replaces each container's host name with its own loopback address. */
-    private static String onLoopback(String text) {
+    private static String withLoopbackHosts(String text) {
         return text.replaceAll("\\bn(\\d):", "127.0.81.$1:");
     }
 }

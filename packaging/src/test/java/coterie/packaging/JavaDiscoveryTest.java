@@ -17,7 +17,7 @@ class JavaDiscoveryTest {
     @TempDir private Path directory;
 
     /** Copies the launcher with its search paths made relative, which hides this machine's JDKs. */
-    private Shell emptySystem() throws Exception {
+    private Shell systemWithoutJdk() throws Exception {
         Files.writeString(
                 directory.resolve("coterie"),
                 Files.readString(Shell.ROOT.resolve("coterie"))
@@ -41,7 +41,7 @@ class JavaDiscoveryTest {
                         """);
     }
 
-    private static String failedStart(Shell shell) throws Exception {
+    private static String outputOfFailedStart(Shell shell) throws Exception {
         return shell.run("./coterie dev || status=$?; [ \"$status\" = 2 ]");
     }
 
@@ -56,7 +56,7 @@ class JavaDiscoveryTest {
         "my brew/opt/openjdk/libexec, 25.0.1"
     })
     void findsJdk25OrLaterAndSkipsOlderOnes(String home, String version) throws Exception {
-        Shell shell = emptySystem().with("HOMEBREW_PREFIX", "my brew");
+        Shell shell = systemWithoutJdk().with("HOMEBREW_PREFIX", "my brew");
         installJdk(shell, "jdk", "24.0.2");
         installJdk(shell, "usr/lib/jvm/legacy", "1.8.0_252");
         installJdk(shell, home, version);
@@ -77,19 +77,20 @@ class JavaDiscoveryTest {
     })
     void printsTheSystemsInstallCommandForAMissingJdkOrMaven(
             String program, String script, String install, String jdkPackage) throws Exception {
-        Shell shell = emptySystem();
+        Shell shell = systemWithoutJdk();
         Files.writeString(directory.resolve("bin/" + program), "#!/bin/sh\n" + script);
         shell.run("chmod +x bin/" + program);
 
-        assertThat(failedStart(shell))
+        assertThat(outputOfFailedStart(shell))
                 .contains("JDK 25 or later")
                 .endsWith(install + " " + jdkPackage + "\n");
         installJdk(shell, "jdk", "25");
-        assertThat(failedStart(shell)).endsWith(install + " maven\n");
+        assertThat(outputOfFailedStart(shell)).endsWith(install + " maven\n");
     }
 
     @Test
     void pointsWindowsUsersToWsl() throws Exception {
-        assertThat(failedStart(emptySystem().with("OS", "Windows_NT"))).contains("wsl --install");
+        assertThat(outputOfFailedStart(systemWithoutJdk().with("OS", "Windows_NT")))
+                .contains("wsl --install");
     }
 }

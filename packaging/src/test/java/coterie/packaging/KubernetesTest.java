@@ -34,7 +34,7 @@ class KubernetesTest {
 
     @TempDir private Path directory;
 
-    private Shell pod(String name) throws Exception {
+    private Shell fakePod(String name) throws Exception {
         Shell shell =
                 new Shell(directory)
                         .with("PATH", directory + ":" + System.getenv("PATH"))
@@ -95,7 +95,9 @@ class KubernetesTest {
         return new YAMLMapper()
                         .readerFor(JsonNode.class)
                         .<JsonNode>readValues(
-                                Shell.SOURCES.resolve("kubernetes/coterie.yaml").toFile())
+                                Shell.PACKAGING_DIRECTORY
+                                        .resolve("kubernetes/coterie.yaml")
+                                        .toFile())
                         .readAll()
                         .stream()
                         .filter(document -> document.path("kind").asText().equals(kind))
@@ -103,14 +105,14 @@ class KubernetesTest {
                         .orElseThrow();
     }
 
-    private static String script(String pointer) throws IOException {
-        return container(pointer + "/command")
+    private static String commandAt(String pointer) throws IOException {
+        return containerSpecAt(pointer + "/command")
                 .valueStream()
                 .map(word -> word.asText().replace("/opt/coterie", "\"$SOURCES\""))
                 .collect(Collectors.joining(" "));
     }
 
-    private static JsonNode container(String pointer) throws IOException {
+    private static JsonNode containerSpecAt(String pointer) throws IOException {
         return manifest("StatefulSet").at("/spec/template/spec/containers/0" + pointer);
     }
 
@@ -130,29 +132,29 @@ class KubernetesTest {
                                 unknown -> {
                                     throw new AssertionError(unknown);
                                 });
-        String[] words = pod.run(script("")).strip().split(" ", -1);
-        for (int i = 1; i < words.length; i += 2) {
-            String flag = words[i];
+        String[] arguments = pod.run(commandAt("")).strip().split(" ", -1);
+        for (int i = 1; i < arguments.length; i += 2) {
+            String flag = arguments[i];
             sources.flag(
                     Stream.of(Setting.values())
                             .filter(setting -> flag.equals("--" + setting.key()))
                             .findFirst()
                             .orElseThrow(),
-                    words[i + 1]);
+                    arguments[i + 1]);
         }
         return Configuration.from(sources).identity();
     }
 
     @Test
-    void anInitialPodBootstrapsOnlyWhileFoundingIsTrue() throws Exception {
-        NodeIdentity initialMember = startPod(pod("coterie-0"));
-        assertThat(initialMember.cluster())
+    void anInitialPodBootstrapsOnlyWhileBootstrappingIsEnabled() throws Exception {
+        NodeIdentity initialMember = startPod(fakePod("coterie-0"));
+        assertThat(initialMember.initialMembers())
                 .hasSize(3)
                 .containsEntry(initialMember.id(), initialMember.advertisePeer());
         assertThat(manifest("StatefulSet").findValuesAsText("containerPort"))
                 .containsExactly(
                         "" + initialMember.http().port(), "" + initialMember.peer().port());
-        assertThat(startPod(pod("coterie-0").with("FOUNDING", false)).join())
+        assertThat(startPod(fakePod("coterie-0").with("FOUNDING", false)).join())
                 .asString()
                 .contains("coterie-1.coterie-peers.ns.svc:9101");
         assertThat(manifest("PodDisruptionBudget").at("/spec/selector"))
@@ -160,17 +162,17 @@ class KubernetesTest {
     }
 
     @Test
-    void aLaterPodJoinsUnderAnIdThatStaysWithItsVolume() throws Exception {
-        NodeIdentity first = startPod(pod("coterie-3"));
+    void addedPodJoinsWithNodeIdThatIsStoredOnItsVolume() throws Exception {
+        NodeIdentity first = startPod(fakePod("coterie-3"));
         assertThat(first.join()).isNotNull();
         storeNodeId(first.id().value());
-        assertThat(startPod(pod("coterie-3").with("POD_UID", "bb-2")).id().value())
+        assertThat(startPod(fakePod("coterie-3").with("POD_UID", "bb-2")).id().value())
                 .isEqualTo("coterie-3-aa");
     }
 
     @ParameterizedTest
     @CsvSource({"coterie-3, coterie-3-old", "coterie-2, coterie-2"})
-    void aPodThatLostItsVolumeRejoinsUnderItsIdThroughAPodThatIsUp(String name, String id)
+    void podWithLostVolumeRejoinsWithItsOldNodeIdThroughRunningPod(String name, String id)
             throws Exception {
         String members =
                 """
@@ -180,7 +182,7 @@ class KubernetesTest {
                         .formatted(name, id, "coterie-peers.ns.svc");
         NodeIdentity node =
                 startPod(
-                        pod(name)
+                        fakePod(name)
                                 .with("FOUNDING", false)
                                 .with("MEMBERS", members)
                                 .with("DOWN", "coterie-0"));
@@ -192,7 +194,7 @@ class KubernetesTest {
     void aPodLeavesItsVolumeEmptyForRestoreAndThenTakesTheRestoredId() throws Exception {
         Path volume = Files.createDirectory(directory.resolve("volume"));
         Files.writeString(volume.resolve("pod-id"), "coterie-3-stale");
-        Shell pod = pod("coterie-3").with("COTERIE_DATA", volume);
+        Shell pod = fakePod("coterie-3").with("COTERIE_DATA", volume);
         startPod(pod);
         assertThat(volume).isEmptyDirectory();
         Files.writeString(volume.resolve("coterie.folder"), "node coterie-3-old\n");
@@ -204,21 +206,21 @@ class KubernetesTest {
         "'# tls.ca:', http, ''",
         "'tls.ca: \"/tls/ca.crt\"   # coterie.yaml:3', https, /tls/ca.crt"
     })
-    void theProbesAndScriptsUseTlsIfTheNodeDoes(String printed, String scheme, String ca)
+    void theProbesAndScriptsUseTlsIfTheNodeDoes(String configOutput, String scheme, String ca)
             throws Exception {
-        Shell pod = pod("coterie-3").with("SCALE", "{\"spec\": {\"replicas\": 3}}");
-        Files.writeString(directory.resolve("printed"), printed + "\n");
+        Shell pod = fakePod("coterie-3").with("SCALE", "{\"spec\": {\"replicas\": 3}}");
+        Files.writeString(directory.resolve("printed"), configOutput + "\n");
         storeNodeId(startPod(pod).id().value());
         assertThat(directory.resolve("requests"))
                 .content()
                 .contains(ca + " -H @- " + scheme + "://coterie-0.");
-        assertThat(pod.run(script("/lifecycle/preStop/exec")).strip())
+        assertThat(pod.run(commandAt("/lifecycle/preStop/exec")).strip())
                 .contains("--url " + scheme + "://coterie-3.coterie-peers.ns.svc:8101")
                 .endsWith(ca);
 
         pod.run("rm requests");
         for (String probe : List.of("startup", "liveness", "readiness")) {
-            pod.run(script("/" + probe + "Probe/exec"));
+            pod.run(commandAt("/" + probe + "Probe/exec"));
         }
         String health = scheme + "://127.0.0.1:8101/health/";
         assertThat(Files.readAllLines(directory.resolve("requests")))
@@ -229,15 +231,15 @@ class KubernetesTest {
     @Test
     void aFailedProbeRestartsTheNodeSoonAndShardsMatchTheCpuRequest() throws Exception {
         for (String probe : List.of("/startupProbe", "/livenessProbe")) {
-            assertThat(container(probe + "/terminationGracePeriodSeconds").asInt())
+            assertThat(containerSpecAt(probe + "/terminationGracePeriodSeconds").asInt())
                     .isBetween(60, 120);
         }
-        pod("coterie-0");
+        fakePod("coterie-0");
         assertThat(
                         Settings.from(new SettingSources().file(directory.resolve("coterie.yaml")))
                                 .storage()
                                 .shards())
-                .hasValue(container("/resources/requests/cpu").asInt());
+                .hasValue(containerSpecAt("/resources/requests/cpu").asInt());
     }
 
     /**
@@ -246,7 +248,7 @@ class KubernetesTest {
      * @param rounds one line per polling round: the available pods, the cluster's health, and each
      *     pod's state
      */
-    private List<String> update(String configuration, String rounds) throws Exception {
+    private List<String> runUpdateScript(String configuration, String rounds) throws Exception {
         Files.writeString(directory.resolve("rounds"), rounds);
         for (Verdict verdict : Verdict.values()) {
             List<Reason> reasons =
@@ -255,7 +257,7 @@ class KubernetesTest {
                     directory.resolve(verdict + ".json"),
                     Json.bytes(new SafetyAssessment(verdict, reasons, List.of(), List.of())));
         }
-        return pod("c-0")
+        return fakePod("c-0")
                 .with("CONFIGURATION", configuration)
                 .run(
                         """
@@ -296,7 +298,7 @@ class KubernetesTest {
                 3,safe,c-0 new True,c-1 old True,c-2 new True
                 3,safe,c-0 new True,c-1 new True,c-2 new True
                 """;
-        assertThat(update("", rounds))
+        assertThat(runUpdateScript("", rounds))
                 .map(line -> line.replaceFirst(":.*", ""))
                 .containsExactly(
                         "delete pod c-0",
@@ -320,7 +322,7 @@ class KubernetesTest {
                 3,at-risk,c-0 new True,c-1 new True,c-2 new True
                 3,safe,c-0 new True,c-1 new True,c-2 new True
                 """;
-        assertThat(update("", rounds))
+        assertThat(runUpdateScript("", rounds))
                 .containsExactly(
                         "waiting: the cluster's health is degraded. Wait.",
                         "waiting: the cluster's health is unknown.",
@@ -333,8 +335,8 @@ class KubernetesTest {
     }
 
     private JsonNode annotationsAfterUpdate(String configuration) throws Exception {
-        update(configuration, "3,safe,c-0 new True,c-1 new True,c-2 new True\n");
-        return Json.object(Files.readAllBytes(directory.resolve("patch")))
+        runUpdateScript(configuration, "3,safe,c-0 new True,c-1 new True,c-2 new True\n");
+        return Json.parseObject(Files.readAllBytes(directory.resolve("patch")))
                 .requiredAt("/spec/template/metadata/annotations");
     }
 
@@ -348,9 +350,9 @@ class KubernetesTest {
     /** Process 1 gets only the signals that it handles, and an unhandled one gives status 143. */
     @Test
     void aPodThatWaitsForTheClusterHandlesSigterm() throws Exception {
-        Shell pod = pod("coterie-3");
+        Shell pod = fakePod("coterie-3");
         pod.run("echo 'exit 7' >curl");
-        Process process = pod.start("exec " + script(""));
+        Process process = pod.start("exec " + commandAt(""));
         try {
             assertThat(process.inputReader().readLine()).contains("retrying");
             process.toHandle().destroy();
@@ -361,12 +363,12 @@ class KubernetesTest {
     }
 
     @Test
-    void aPodUsesTheDynamoDbKeyAndStartsWithASecretThatLacksIt() throws Exception {
-        Shell pod = pod("coterie-0");
+    void aPodUsesTheDynamoDbKeyIfPresentAndStillStartsWithoutIt() throws Exception {
+        Shell pod = fakePod("coterie-0");
         pod.run("echo 'echo \"[$COTERIE_DYNAMODB_KEY_FILE]\"' >>coterie");
-        assertThat(pod.run(script(""))).contains("[" + directory.resolve("dynamodb-key") + "]");
+        assertThat(pod.run(commandAt(""))).contains("[" + directory.resolve("dynamodb-key") + "]");
         Files.delete(directory.resolve("dynamodb-key"));
-        assertThat(pod.run(script(""))).contains("dynamodb-key is missing", "serve", "[]");
+        assertThat(pod.run(commandAt(""))).contains("dynamodb-key is missing", "serve", "[]");
     }
 
     @Test
@@ -388,12 +390,12 @@ class KubernetesTest {
     void aPodLeavesTheRingOnlyWhenAScaleDownRemovesIt(String spec, boolean leaves)
             throws Exception {
         Shell pod =
-                pod("coterie-3")
+                fakePod("coterie-3")
                         .with(
                                 "SCALE",
                                 "{\"spec\": {\n" + spec + "},\n\"status\": {\"replicas\": 3}}");
         storeNodeId(startPod(pod).id().value());
-        String command = pod.run(script("/lifecycle/preStop/exec")).strip();
+        String command = pod.run(commandAt("/lifecycle/preStop/exec")).strip();
         assertThat(command.startsWith("leave coterie-3-aa --wait")).isEqualTo(leaves);
         if (leaves) {
             assertThat(Main.commands().parseArgs(command.split(" ", -1)).errors()).isEmpty();

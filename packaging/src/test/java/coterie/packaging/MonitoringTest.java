@@ -61,7 +61,7 @@ class MonitoringTest {
 
     private static List<String> queries(String file) throws IOException {
         return new YAMLMapper()
-                .readTree(Shell.SOURCES.resolve("monitoring/" + file).toFile())
+                .readTree(Shell.PACKAGING_DIRECTORY.resolve("monitoring/" + file).toFile())
                 .findValuesAsText("expr");
     }
 

@@ -28,11 +28,11 @@ class PackagesTest {
 
     @TempDir private Path directory;
 
-    private static void assertServes(Shell shell, String serve) throws Exception {
-        Process node = shell.start("exec \"$LAUNCHER\" " + serve);
+    private static void assertServes(Shell shell, String serveArguments) throws Exception {
+        Process node = shell.start("exec \"$LAUNCHER\" " + serveArguments);
         try {
             List<String> output = new ArrayList<>();
-            String ready =
+            String readyLine =
                     node.inputReader(UTF_8)
                             .lines()
                             .peek(output::add)
@@ -40,7 +40,7 @@ class PackagesTest {
                             .findFirst()
                             .orElseThrow(() -> new AssertionError(output));
             assertThat(
-                            shell.with("COTERIE_URL", ready.split(" ", -1)[1])
+                            shell.with("COTERIE_URL", readyLine.split(" ", -1)[1])
                                     .run(
                                             "\"$LAUNCHER\" put carts ann tea >/dev/null; \"$LAUNCHER\" get carts ann"))
                     .containsPattern("(?m)^tea");
@@ -101,7 +101,7 @@ class PackagesTest {
                     .noneMatch(name -> name.matches("jmh.*|junit.*|aws.*"))
                     .allMatch(licences::contains);
             assumeTrue(
-                    Files.exists(Shell.SOURCES.resolve("target/bom.json")),
+                    Files.exists(Shell.PACKAGING_DIRECTORY.resolve("target/bom.json")),
                     "CycloneDX creates no bill of materials offline");
             assertThat(
                             new JsonMapper()

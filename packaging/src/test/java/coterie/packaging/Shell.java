@@ -13,7 +13,7 @@ import java.util.Map;
 record Shell(Path dir, Map<String, String> environment) {
 
     static final Path ROOT = Path.of(System.getProperty("coterie.root"));
-    static final Path SOURCES = ROOT.resolve("packaging");
+    static final Path PACKAGING_DIRECTORY = ROOT.resolve("packaging");
     static final String VERSION = System.getProperty("coterie.version");
 
     Shell(Path dir) {
@@ -25,7 +25,7 @@ record Shell(Path dir, Map<String, String> environment) {
                         "JAVA_HOME",
                         System.getProperty("java.home"),
                         "SOURCES",
-                        SOURCES.toString(),
+                        PACKAGING_DIRECTORY.toString(),
                         "VERSION",
                         VERSION));
     }
@@ -63,9 +63,9 @@ record Shell(Path dir, Map<String, String> environment) {
     /** Asserts that the script exits with 0, and returns its output. */
     String run(String script) throws IOException, InterruptedException {
         Process process = start(script);
-        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertThat(process.waitFor()).as("%s%n%s", script, printed).isZero();
-        return printed;
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as("%s%n%s", script, output).isZero();
+        return output;
     }
 
     /** Skips the test if a program is missing. */

@@ -10,23 +10,23 @@ final class AntiEntropyTimer {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** The share of the interval by which nodes that started together drift apart. */
-    private static final int JITTER_SHARE = 8;
+    private static final int JITTER_DIVISOR = 8;
 
     /** Fewer hints on one shard are cheap to repair twice. */
-    static final int BACKLOG_HINTS = 256;
+    static final int MIN_BACKLOG_HINTS = 256;
 
     private final ShardContext shard;
-    private final IntConsumer begin;
-    private int number;
-    private boolean hasSkipped;
+    private final IntConsumer roundStarter;
+    private int roundNumber;
+    private boolean skippedLastRound;
 
     /**
      * @param shard on whose mailbox it runs
-     * @param begin has all shards begin the round of a number
+     * @param roundStarter has all shards begin the round of a number
      */
-    AntiEntropyTimer(ShardContext shard, IntConsumer begin) {
+    AntiEntropyTimer(ShardContext shard, IntConsumer roundStarter) {
         this.shard = shard;
-        this.begin = begin;
+        this.roundStarter = roundStarter;
     }
 
     /** Begins one at each interval from now on, if that is wanted. */
@@ -34,8 +34,8 @@ final class AntiEntropyTimer {
         RepairSettings settings = shard.settings().repair();
         if (settings.enabled()) {
             long interval = settings.intervalMillis() * NANOS_PER_MILLI;
-            long jitter = shard.environment().random().nextLong(interval / JITTER_SHARE + 1);
-            shard.environment().after(interval - jitter, this::intervalEnded);
+            long jitter = shard.environment().random().nextLong(interval / JITTER_DIVISOR + 1);
+            shard.environment().schedule(interval - jitter, this::onIntervalElapsed);
         }
     }
 
@@ -43,25 +43,25 @@ final class AntiEntropyTimer {
      * A round would send the same records as the hints, at a higher cost. It is never skipped twice
      * in a row, so hints that are stuck cannot stop anti-entropy repair.
      */
-    void intervalEnded() {
-        hasSkipped = !hasSkipped && isDeliveringBacklog();
-        if (!hasSkipped) {
-            beginOne();
+    void onIntervalElapsed() {
+        skippedLastRound = !skippedLastRound && isDeliveringBacklog();
+        if (!skippedLastRound) {
+            startRound();
         }
         start();
     }
 
     /** Keys are spread evenly, so one shard stands for all. */
     private boolean isDeliveringBacklog() {
-        return shard.engine().hintCounts().stream()
-                .anyMatch(
-                        count -> count.hints() >= BACKLOG_HINTS && shard.isInReach(count.target()));
+        return shard.engine().hintBacklogs().stream()
+                .anyMatch(count ->
+                        count.hints() >= MIN_BACKLOG_HINTS && shard.isResponsive(count.target()));
     }
 
     /** Begins one now, and returns its number. */
-    int beginOne() {
-        number++;
-        begin.accept(number);
-        return number;
+    int startRound() {
+        roundNumber++;
+        roundStarter.accept(roundNumber);
+        return roundNumber;
     }
 }

@@ -25,41 +25,41 @@ import java.util.function.BiConsumer;
 final class EpochFilter {
 
     /** The most requests that wait for a newer ring; more are rejected. */
-    static final int MAX_WAITING = 1_024;
+    static final int MAX_PARKED = 1_024;
 
     /** After which nobody waits for the answer to a request that has waited here. */
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ShardContext shard;
     private final Coordinator coordinator;
-    private final BiConsumer<NodeId, PeerRequest<?>> server;
-    private Deque<Waiting> waiting = new ArrayDeque<>(0);
+    private final BiConsumer<NodeId, PeerRequest<?>> handler;
+    private Deque<ParkedRequest> parked = new ArrayDeque<>(0);
 
     /**
      * @param coordinator of the writes that others forward
-     * @param server serves the requests that are let in
+     * @param handler serves the requests that are let in
      */
     EpochFilter(
             ShardContext shard,
             Coordinator coordinator,
-            BiConsumer<NodeId, PeerRequest<?>> server) {
+            BiConsumer<NodeId, PeerRequest<?>> handler) {
         this.shard = shard;
         this.coordinator = coordinator;
-        this.server = server;
+        this.handler = handler;
     }
 
-    private record Waiting(NodeId from, PeerRequest<?> request, long sinceNanos) {}
+    private record ParkedRequest(NodeId from, PeerRequest<?> request, long sinceNanos) {}
 
     /** Serves the request, now or later, or rejects it. */
     void admit(NodeId from, PeerRequest<?> request) {
-        Epoch own = shard.epoch();
-        long ahead = request.epoch().value() - own.value();
-        if (ahead == 0 || request.acceptsAnyEpoch() || isDuplicate(from, request)) {
-            serve(from, request, ahead);
-        } else if (ahead < -1) {
+        Epoch localEpoch = shard.epoch();
+        long epochsAhead = request.epoch().value() - localEpoch.value();
+        if (epochsAhead == 0 || request.acceptsAnyEpoch() || isDuplicate(from, request)) {
+            serve(from, request, epochsAhead);
+        } else if (epochsAhead < -1) {
             reject(from, request, Reason.OTHER_EPOCH);
-        } else if (ahead < 0 || (ahead == 1 && isForReplica(request))) {
-            serve(from, request, ahead);
+        } else if (epochsAhead < 0 || (epochsAhead == 1 && targetsValidReplica(request))) {
+            serve(from, request, epochsAhead);
         } else {
             park(from, request);
         }
@@ -68,31 +68,31 @@ final class EpochFilter {
     /** Whose answer stands already, by whatever ring it was given. */
     private boolean isDuplicate(NodeId from, PeerRequest<?> request) {
         return request instanceof WriteRequest.ForwardWrite write
-                && coordinator.remembers(from, write);
+                && coordinator.isDuplicate(from, write);
     }
 
-    private void serve(NodeId from, PeerRequest<?> request, long ahead) {
-        if (ahead > 0) {
+    private void serve(NodeId from, PeerRequest<?> request, long epochsAhead) {
+        if (epochsAhead > 0) {
             shard.fetchRing(from);
         }
-        server.accept(from, request);
+        handler.accept(from, request);
     }
 
     private void park(NodeId from, PeerRequest<?> request) {
         shard.fetchRing(from);
         long now = shard.environment().nanos();
-        while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos() > TIMEOUT_NANOS) {
-            waiting.removeFirst();
+        while (!parked.isEmpty() && now - parked.getFirst().sinceNanos() > TIMEOUT_NANOS) {
+            parked.removeFirst();
         }
-        if (waiting.size() >= MAX_WAITING) {
+        if (parked.size() >= MAX_PARKED) {
             reject(from, request, Reason.OVERLOADED);
         } else {
-            waiting.add(new Waiting(from, request, now));
+            parked.add(new ParkedRequest(from, request, now));
         }
     }
 
     private void reject(NodeId from, PeerRequest<?> request, Reason reason) {
-        shard.happened(Event.OTHER_EPOCH_REFUSED);
+        shard.recordEvent(Event.STALE_EPOCH_REJECTED);
         if (request instanceof WriteRequest.ForwardWrite write) {
             coordinator.rejectForwarded(from, write, reason);
         } else {
@@ -101,13 +101,13 @@ final class EpochFilter {
     }
 
     /** Serves those that have waited for this ring. */
-    void ringChanged() {
-        Deque<Waiting> before = waiting;
-        waiting = new ArrayDeque<>(0);
+    void onRingChanged() {
+        Deque<ParkedRequest> previouslyParked = parked;
+        parked = new ArrayDeque<>(0);
         long now = shard.environment().nanos();
-        for (Waiting one : before) {
-            if (now - one.sinceNanos() <= TIMEOUT_NANOS) {
-                admit(one.from(), one.request());
+        for (ParkedRequest entry : previouslyParked) {
+            if (now - entry.sinceNanos() <= TIMEOUT_NANOS) {
+                admit(entry.from(), entry.request());
             }
         }
     }
@@ -116,10 +116,11 @@ final class EpochFilter {
      * Whether copies of what the request is about may be kept where it says, by any ring in force.
      * Reads are answered by anybody.
      */
-    private boolean isForReplica(PeerRequest<?> request) {
-        NodeId replica = request.replica(shard.self());
+    private boolean targetsValidReplica(PeerRequest<?> request) {
+        NodeId replica = request.targetReplica(shard.self());
         return replica == null
-                || shard.holders()
-                        .isOne(request.partition(shard.rings().reads().partitioner()), replica);
+                || shard.placement()
+                        .isReplica(
+                                request.partition(shard.rings().readRing().partitioner()), replica);
     }
 }

@@ -29,21 +29,22 @@ record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter str
     public Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener) {
         ChangeFilter filter = request.filter();
         // The parts of a feed go to different shards.
-        int part = filter.firstPartition() / (filter.endPartition() - filter.firstPartition());
-        Shard shard = shards.byHash(filter.bucket().hashCode() + part);
+        int rangeIndex =
+                filter.firstPartition() / (filter.endPartition() - filter.firstPartition());
+        Shard shard = shards.byHash(filter.bucket().hashCode() + rangeIndex);
         FeedPoll poll =
                 new FeedPoll(
                         shard.context(),
                         request,
-                        (row, nanos, onEvent, onFailure) ->
+                        (row, timeoutNanos, onEvent, onFailure) ->
                                 readEvent(
                                         row,
-                                        filter.ofCells(),
-                                        nanos,
+                                        filter.forRegisters(),
+                                        timeoutNanos,
                                         event -> shard.post(() -> onEvent.accept(event)),
                                         failure -> shard.post(() -> onFailure.accept(failure))),
                         listener);
-        if (filter.ofCells()) {
+        if (filter.forRegisters()) {
             strongKeys.post(shard, _ -> poll.start(), listener);
         } else {
             shard.post(poll::start);
@@ -74,7 +75,9 @@ record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter str
         if (isStrong) {
             strongKeys.post(
                     shards.of(key),
-                    keys -> keys.readSettled(key, row.stamp(), timeoutNanos, listener::accept),
+                    strongShard ->
+                            strongShard.readAtLeast(
+                                    key, row.stamp(), timeoutNanos, listener::accept),
                     listener);
         } else {
             ordinaryKeys.get(
@@ -82,7 +85,7 @@ record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter str
                             key,
                             row.context(),
                             null,
-                            ReplicaCount.Word.QUORUM,
+                            ReplicaCount.Symbolic.QUORUM,
                             Quorum.Kind.SESSION,
                             timeoutNanos),
                     listener::accept);
@@ -91,9 +94,14 @@ record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter str
 
     @Override
     public Runnable watch(
-            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal) {
+            Key key,
+            boolean isStrong,
+            @Nullable Stamp knownStamp,
+            long waitNanos,
+            Runnable onChange) {
         Shard shard = shards.of(key);
-        KeyWatch watch = new KeyWatch(shard.context(), key, isStrong, known, waitNanos, signal);
+        KeyWatch watch =
+                new KeyWatch(shard.context(), key, isStrong, knownStamp, waitNanos, onChange);
         shard.post(watch::start);
         return () -> shard.post(watch::cancel);
     }

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
 final class LocalDiskId {
 
     private final List<Shard> shards;
-    private final Shard first;
+    private final Shard firstShard;
 
     /** One runs at a time, or partitions could keep another id than the last one that was told. */
-    private final Deque<Runnable> searches = new ArrayDeque<>();
+    private final Deque<Runnable> pendingLookups = new ArrayDeque<>();
 
     private @Nullable DiskRegistry registry;
 
     LocalDiskId(List<Shard> shards) {
         this.shards = shards;
-        this.first = shards.getFirst();
+        this.firstShard = shards.getFirst();
     }
 
     /**
@@ -38,69 +38,69 @@ final class LocalDiskId {
      *
      * @param registry hears of the id once it is durable, and of each that comes later
      */
-    void find(DiskRegistry registry) {
+    void load(DiskRegistry registry) {
         this.registry = registry;
-        findAgain();
+        reload();
     }
 
-    void findAgain() {
-        search(false, () -> {});
+    void reload() {
+        enqueueLookup(false, () -> {});
     }
 
-    /** See {@link DiskRegistry#wantStrongKeys}. */
-    boolean wantStrongKeys() {
-        return registry != null && registry.wantStrongKeys();
+    /** See {@link DiskRegistry#requestStrongKeys}. */
+    boolean requestStrongKeys() {
+        return registry != null && registry.requestStrongKeys();
     }
 
     /**
      * What was promised since is not known, so the disk counts as another from now on.
      *
-     * @param durable run once the disk knows that
+     * @param onDurable run once the disk knows that
      */
-    void forget(Runnable durable) {
+    void renew(Runnable onDurable) {
         if (registry == null) {
-            durable.run();
+            onDurable.run();
         } else {
-            search(true, durable);
+            enqueueLookup(true, onDurable);
         }
     }
 
-    private void search(boolean isAnother, Runnable durable) {
-        searches.add(() -> take(isAnother, durable));
-        if (searches.size() == 1) {
-            searches.getFirst().run();
+    private void enqueueLookup(boolean forceNewId, Runnable onDurable) {
+        pendingLookups.add(() -> collectIds(forceNewId, onDurable));
+        if (pendingLookups.size() == 1) {
+            pendingLookups.getFirst().run();
         }
     }
 
-    private void take(boolean isAnother, Runnable durable) {
-        long drawn = first.context().environment().random().nextLong();
-        Set<Long> found = new TreeSet<>();
-        List<Shard> left = new ArrayList<>(shards);
+    private void collectIds(boolean forceNewId, Runnable onDurable) {
+        long candidateId = firstShard.context().environment().random().nextLong();
+        Set<Long> foundIds = new TreeSet<>();
+        List<Shard> pendingShards = new ArrayList<>(shards);
         for (Shard shard : shards) {
-            Consumer<Set<Long>> gather =
+            Consumer<Set<Long>> onShardIds =
                     ids ->
-                            first.post(() -> {
-                                found.addAll(ids);
-                                left.remove(shard);
-                                if (left.isEmpty()) {
-                                    taken(found, durable);
+                            firstShard.post(() -> {
+                                foundIds.addAll(ids);
+                                pendingShards.remove(shard);
+                                if (pendingShards.isEmpty()) {
+                                    onIdsCollected(foundIds, onDurable);
                                 }
                             });
-            shard.post(() -> shard.strong().takeDisk(drawn, isAnother, gather));
+            shard.post(() -> shard.strongShard().assignDiskId(candidateId, forceNewId, onShardIds));
         }
     }
 
-    private void taken(Set<Long> ids, Runnable durable) {
+    private void onIdsCollected(Set<Long> ids, Runnable onDurable) {
         if (ids.size() > 1) {
-            take(true, durable);
+            collectIds(true, onDurable);
             return;
         }
-        searches.remove();
-        if (searches.isEmpty()) {
-            Objects.requireNonNull(registry).diskIs(ids.iterator().next());
+        pendingLookups.remove();
+        if (pendingLookups.isEmpty()) {
+            Objects.requireNonNull(registry).onDiskId(ids.iterator().next());
         } else {
-            searches.getFirst().run();
+            pendingLookups.getFirst().run();
         }
-        durable.run();
+        onDurable.run();
     }
 }

@@ -25,9 +25,9 @@ import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.RecordMemoryUsage;
 import coterie.replication.shard.Rings;
+import coterie.replication.shard.RollbackWitnesses;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.shard.ShardParts;
-import coterie.replication.shard.Witnesses;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.strong.rollback.RollbackGuard;
 import coterie.replication.strong.rollback.RollbackInputs;
 import coterie.replication.transport.message.TransferStatus;
@@ -58,28 +58,28 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final NodeId self;
     private final Partitioner partitioner;
     private final NodeSettings settings;
-    private final List<RecordMemoryUsage> heldRecords;
+    private final List<RecordMemoryUsage> recordMemory;
     private final ShardMap shardMap;
     private final Shards shards;
-    private final Shard first;
+    private final Shard firstShard;
     private final NodeRepair repair;
     private final ClusterClock clock;
-    private final LocalDiskId disk;
+    private final LocalDiskId diskId;
     private final Reachability reachability;
     private final @Nullable MetadataLog metadataLog;
-    private final @Nullable RingController duties;
-    private final @Nullable RollbackGuard guard;
+    private final @Nullable RingController ringController;
+    private final @Nullable RollbackGuard rollbackGuard;
     private final KeyValueStore ordinaryKeys;
     private final StrongKeyRouter strongKeys;
     private final ChangeFeeds feeds;
     private final PeerListener peerListener;
     private volatile View view;
-    private volatile Epoch adopted;
+    private volatile Epoch adoptedEpoch;
 
     /** The cluster metadata, and the topology that requests derive from it. */
-    private record View(ClusterMetadata agreed, Topology topology) {
-        static View of(ClusterMetadata agreed) {
-            return new View(agreed, agreed.membership().topology());
+    private record View(ClusterMetadata metadata, Topology topology) {
+        static View of(ClusterMetadata metadata) {
+            return new View(metadata, metadata.membership().topology());
         }
     }
 
@@ -87,63 +87,72 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * A node of a cluster that never changes.
      *
      * @param self this node, a member
-     * @param agreed what the cluster has agreed on
-     * @param parts one for each storage shard, in the shards' order
+     * @param metadata what the cluster has agreed on
+     * @param shardDependencies one for each storage shard, in the shards' order
      */
     public Node(
-            NodeId self, ClusterMetadata agreed, NodeSettings settings, List<ShardParts> parts) {
-        this(self, agreed, settings, parts, null, null);
+            NodeId self,
+            ClusterMetadata metadata,
+            NodeSettings settings,
+            List<ShardDependencies> shardDependencies) {
+        this(self, metadata, settings, shardDependencies, null, null);
     }
 
     /**
      * @param self this node, a member
-     * @param agreed what the cluster has agreed on, as far as this node knows
-     * @param parts one for each storage shard, in the shards' order
+     * @param metadata what the cluster has agreed on, as far as this node knows
+     * @param shardDependencies one for each storage shard, in the shards' order
      * @param metadataLog by which it learns and changes that, in the first shard's environment, or
      *     null where nothing ever changes
-     * @param memory what the directory says of this node's lives, or null where it is never put
-     *     back
+     * @param rollbackInputs what the directory says of this node's lives, or null where it is never
+     *     put back
      */
     public Node(
             NodeId self,
-            ClusterMetadata agreed,
+            ClusterMetadata metadata,
             NodeSettings settings,
-            List<ShardParts> parts,
+            List<ShardDependencies> shardDependencies,
             @Nullable MetadataLog metadataLog,
-            @Nullable RollbackInputs memory) {
+            @Nullable RollbackInputs rollbackInputs) {
         this.self = self;
-        this.view = View.of(agreed);
-        this.adopted = agreed.membership().epoch();
-        this.partitioner = agreed.membership().ring().partitioner();
+        this.view = View.of(metadata);
+        this.adoptedEpoch = metadata.membership().epoch();
+        this.partitioner = metadata.membership().ring().partitioner();
         this.settings = settings;
-        this.heldRecords = RecordMemoryUsage.ofShards(parts.size(), settings.heldBytes());
-        this.shardMap = new ShardMap(parts.size());
-        this.clock = new ClusterClock(parts.getFirst().environment());
-        List<Shard> shardList = new ArrayList<>(parts.size());
-        for (ShardParts part : parts) {
-            shardList.add(shard(part, agreed, shardList.size()));
+        this.recordMemory =
+                RecordMemoryUsage.ofShards(
+                        shardDependencies.size(), settings.maxRecordMemoryBytes());
+        this.shardMap = new ShardMap(shardDependencies.size());
+        this.clock = new ClusterClock(shardDependencies.getFirst().environment());
+        List<Shard> shardList = new ArrayList<>(shardDependencies.size());
+        for (ShardDependencies dependencies : shardDependencies) {
+            shardList.add(createShard(dependencies, metadata, shardList.size()));
         }
         this.shards = new Shards(shardList, partitioner);
-        this.first = shards.first();
+        this.firstShard = shards.first();
         this.repair = new NodeRepair(shards);
         this.metadataLog = metadataLog;
-        this.disk = new LocalDiskId(shardList);
-        this.reachability = new Reachability(this, first);
-        Environment environment = first.context().environment();
-        ShardGroup own = new ShardGroup(this, shardList, disk, metadataLog);
-        this.duties =
+        this.diskId = new LocalDiskId(shardList);
+        this.reachability = new Reachability(this, firstShard);
+        Environment environment = firstShard.context().environment();
+        ShardGroup shardGroup = new ShardGroup(this, shardList, diskId, metadataLog);
+        this.ringController =
                 metadataLog == null
                         ? null
-                        : new RingController(self, metadataLog, own, environment, settings.ring());
-        this.guard =
-                memory == null
+                        : new RingController(
+                                self, metadataLog, shardGroup, environment, settings.ring());
+        this.rollbackGuard =
+                rollbackInputs == null
                         ? null
-                        : new RollbackGuard(memory, environment, own, () -> topology().epoch());
-        CollectionGate gate = new CollectionGate(this, shards);
-        this.ordinaryKeys = new OrdinaryKeyRouter(this, shards, gate);
-        this.strongKeys = new StrongKeyRouter(this, shards, gate, disk);
+                        : new RollbackGuard(
+                                rollbackInputs, environment, shardGroup, () -> topology().epoch());
+        CollectionSupportCheck collectionSupport = new CollectionSupportCheck(this, shards);
+        this.ordinaryKeys = new OrdinaryKeyRouter(this, shards, collectionSupport);
+        this.strongKeys = new StrongKeyRouter(this, shards, collectionSupport, diskId);
         this.feeds = new FeedRouter(shards, ordinaryKeys, strongKeys);
-        this.peerListener = new PeerMessageRouter(shards, reachability, metadataLog, duties, guard);
+        this.peerListener =
+                new PeerMessageRouter(
+                        shards, reachability, metadataLog, ringController, rollbackGuard);
     }
 
     public KeyValueStore ordinaryKeys() {
@@ -166,13 +175,17 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return repair;
     }
 
-    private Shard shard(ShardParts part, ClusterMetadata agreed, int number) {
+    private Shard createShard(
+            ShardDependencies dependencies, ClusterMetadata metadata, int shardIndex) {
         BackgroundBudget budget =
                 new BackgroundBudget(
-                        part.environment(), settings.backgroundBytesPerSecond(), shardMap.shards());
+                        dependencies.environment(),
+                        settings.backgroundBytesPerSecond(),
+                        shardMap.shards());
         ShardContext context =
-                new ShardContext(this, settings, part, new Rings(agreed), budget, number);
-        return new Shard(part, context, partitionsOf(number), shardMap.shards());
+                new ShardContext(
+                        this, settings, dependencies, new Rings(metadata), budget, shardIndex);
+        return new Shard(dependencies, context, partitionsOf(shardIndex), shardMap.shards());
     }
 
     private List<PartitionId> partitionsOf(int shard) {
@@ -185,32 +198,34 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     public void start() {
         shards.postToAll(Shard::start);
         repair.start();
-        first.post(reachability::start);
+        firstShard.post(reachability::start);
         if (metadataLog != null) {
-            metadataLog.follow(this::adopt);
+            metadataLog.addMetadataListener(this::adopt);
         }
-        shards.postTo(metadataLog, MetadataLog::start);
-        shards.postTo(duties, RingController::start);
-        shards.postTo(guard, RollbackGuard::start);
+        shards.postToComponent(metadataLog, MetadataLog::start);
+        shards.postToComponent(ringController, RingController::start);
+        shards.postToComponent(rollbackGuard, RollbackGuard::start);
     }
 
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
         if (metadataLog == null) {
-            first.post(() -> listener.accept(new ProposalResult.NotAgreed("nothing changes here")));
+            firstShard.post(
+                    () -> listener.accept(new ProposalResult.NotCommitted("nothing changes here")));
         } else {
-            shards.postTo(metadataLog, role -> role.propose(command, timeoutNanos, listener));
+            shards.postToComponent(
+                    metadataLog, log -> log.propose(command, timeoutNanos, listener));
         }
     }
 
     @Override
-    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
-        return metadataLog == null || metadataLog.allSupport(version, dead);
+    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+        return metadataLog == null || metadataLog.allSupport(version, deadMembers);
     }
 
     @Override
     public MetadataLogView metadataLog() {
-        return metadataLog == null ? MetadataLogView.NOBODY : metadataLog.view();
+        return metadataLog == null ? MetadataLogView.EMPTY : metadataLog.view();
     }
 
     /**
@@ -220,19 +235,19 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * @param registry hears of the disk's id once it is durable, and again whenever the node has
      *     found out that it forgot something
      */
-    public void findDisk(DiskRegistry registry) {
-        first.post(() -> disk.find(registry));
+    public void loadDiskId(DiskRegistry registry) {
+        firstShard.post(() -> diskId.load(registry));
     }
 
     @Override
-    public void findDiskAgain() {
-        first.post(disk::findAgain);
+    public void reloadDiskId() {
+        firstShard.post(diskId::reload);
     }
 
     @Override
-    public void step(StrongRequest request, Consumer<StrongOutcome> listener) {
+    public void executeTransactionStep(StrongRequest request, Consumer<StrongOutcome> listener) {
         Shard shard = shards.of(request.key());
-        shard.post(() -> shard.strong().step(request, listener));
+        shard.post(() -> shard.strongShard().executeOnRegister(request, listener));
     }
 
     @Override
@@ -241,8 +256,8 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
-    public ClusterMetadata agreed() {
-        return view.agreed();
+    public ClusterMetadata metadata() {
+        return view.metadata();
     }
 
     @Override
@@ -253,33 +268,33 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     /**
      * From now on requests go by this.
      *
-     * @param agreed no older than what they went by
+     * @param metadata no older than what they went by
      */
-    public void adopt(ClusterMetadata agreed) {
-        view = View.of(agreed);
-        shards.postTo(guard, RollbackGuard::metadataChanged);
-        adopt(agreed, 0);
+    public void adopt(ClusterMetadata metadata) {
+        view = View.of(metadata);
+        shards.postToComponent(rollbackGuard, RollbackGuard::onMetadataChanged);
+        adopt(metadata, 0);
     }
 
     /** One shard after the other, so that all hear of all states in their order. */
-    private void adopt(ClusterMetadata agreed, int shard) {
-        Shard next = shards.get(shard);
-        next.post(() -> {
-            next.adopt(agreed);
-            if (shard == 0) {
-                reachability.ringChanged();
+    private void adopt(ClusterMetadata metadata, int shardIndex) {
+        Shard currentShard = shards.get(shardIndex);
+        currentShard.post(() -> {
+            currentShard.adopt(metadata);
+            if (shardIndex == 0) {
+                reachability.onRingChanged();
             }
-            if (shard + 1 < shards.size()) {
-                adopt(agreed, shard + 1);
+            if (shardIndex + 1 < shards.size()) {
+                adopt(metadata, shardIndex + 1);
             } else {
-                adopted = agreed.membership().epoch();
+                adoptedEpoch = metadata.membership().epoch();
             }
         });
     }
 
     /** The epoch by which all shards go, each request that is in progress among them. */
-    public Epoch adopted() {
-        return adopted;
+    public Epoch adoptedEpoch() {
+        return adoptedEpoch;
     }
 
     /**
@@ -289,7 +304,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      */
     @Override
     public boolean mayServeStrict(long nowNanos) {
-        return duties == null || duties.mayServeStrict(nowNanos);
+        return ringController == null || ringController.mayServeStrict(nowNanos);
     }
 
     /**
@@ -298,32 +313,34 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * @param nowNanos by the first shard's clock
      */
     public boolean hasLease(long nowNanos) {
-        return duties == null || duties.hasLease(nowNanos);
+        return ringController == null || ringController.hasLease(nowNanos);
     }
 
     @Override
-    public @Nullable TransferStatus progress() {
-        return duties == null ? null : duties.progress();
+    public @Nullable TransferStatus ringChangeProgress() {
+        return ringController == null ? null : ringController.ringChangeProgress();
     }
 
     @Override
-    public long silentNanos(NodeId member) {
-        return duties == null || reachability.isReachable(member) ? 0 : duties.silentNanos(member);
+    public long unreachableNanos(NodeId member) {
+        return ringController == null || reachability.isReachable(member)
+                ? 0
+                : ringController.unreachableNanos(member);
     }
 
     /** How far the shards are with what they fetch and hand over. */
     public List<TransferStatus> transfers() {
-        return shards.stream().map(shard -> shard.progress()).toList();
+        return shards.stream().map(shard -> shard.transferStatus()).toList();
     }
 
     /** All have come to the epoch: what this node is to hold can be fetched now. */
-    public void mayFetch(Epoch begun) {
-        shards.postToAll(shard -> shard.transfers().mayFetch(begun));
+    public void allowFetching(Epoch epoch) {
+        shards.postToAll(shard -> shard.transfers().allowFetching(epoch));
     }
 
     @Override
     public void fetchRing(NodeId from) {
-        shards.postTo(metadataLog, role -> role.catchUp(from));
+        shards.postToComponent(metadataLog, log -> log.catchUp(from));
     }
 
     @Override
@@ -333,12 +350,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public long clusterMillis() {
-        return clock.writeMillis();
+        return clock.ttlStartMillis();
     }
 
     @Override
     public ClockStatus clockStatus() {
-        return ClockStatus.of(clock, agreed());
+        return ClockStatus.of(clock, metadata());
     }
 
     /** How long the oldest expired value has been due to be freed, or 0. */
@@ -347,8 +364,8 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
-    public RecordMemoryUsage heldRecords(int shard) {
-        return heldRecords.get(shard);
+    public RecordMemoryUsage recordMemory(int shard) {
+        return recordMemory.get(shard);
     }
 
     @Override
@@ -357,15 +374,15 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
-    public Epoch highestEpochHeard() {
+    public Epoch highestKnownEpoch() {
         return reachability.highestEpoch();
     }
 
     /** A member has become unreachable, or is back and can be given its hints at once. */
-    void reachChanged(NodeId member, boolean isBack) {
-        shards.postTo(duties, RingController::reachChanged);
-        if (isBack) {
-            shards.postToAll(shard -> shard.back(member));
+    void onReachabilityChanged(NodeId member, boolean isReachable) {
+        shards.postToComponent(ringController, RingController::onReachabilityChanged);
+        if (isReachable) {
+            shards.postToAll(shard -> shard.onMemberReachable(member));
         }
     }
 
@@ -374,44 +391,47 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * been asked, and nothing is owed from a start with an empty or an old directory any more.
      */
     public boolean isVerified() {
-        return knowsItsAge() && shards.stream().allMatch(shard -> shard.antiEntropy().isProven());
+        return isRollbackCheckDone()
+                && shards.stream().allMatch(shard -> shard.antiEntropy().isVerified());
     }
 
     @Override
-    public boolean knowsItsAge() {
-        return guard == null || guard.isSettled();
+    public boolean isRollbackCheckDone() {
+        return rollbackGuard == null || rollbackGuard.isCheckComplete();
     }
 
     @Override
-    public boolean isVouchedFor() {
-        return guard == null || guard.isVouchedFor();
+    public boolean isRollbackCheckConfirmed() {
+        return rollbackGuard == null || rollbackGuard.isVerifiedByPeer();
     }
 
     @Override
-    public @Nullable Witnesses witnesses() {
-        return guard;
+    public @Nullable RollbackWitnesses rollbackWitnesses() {
+        return rollbackGuard;
     }
 
     @Override
-    public List<NodeId> awaitedMembers() {
-        return guard == null ? List.of() : guard.awaited();
+    public List<NodeId> membersAwaitedForRollbackCheck() {
+        return rollbackGuard == null ? List.of() : rollbackGuard.awaitedMembers();
     }
 
     @Override
-    public void trustDirectory() {
-        shards.postTo(guard, RollbackGuard::trust);
+    public void trustCopiedDirectory() {
+        shards.postToComponent(rollbackGuard, RollbackGuard::trustCopiedDirectory);
     }
 
     @Override
-    public void tellOwnOldestHint() {
-        first.post(() ->
-                repair.heardOldestHint(
-                        self, first.context().environment().nanos(), repair.oldestHintMillis()));
+    public void publishOldestHintAge() {
+        firstShard.post(() ->
+                repair.onOldestHintReported(
+                        self,
+                        firstShard.context().environment().nanos(),
+                        repair.oldestHintMillis()));
     }
 
     /** What the members say about themselves. */
     public ReportService reports() {
-        return first.reporting();
+        return firstShard.reporting();
     }
 
     /** What all shards together may spend now on work that nobody waits for. */
@@ -421,7 +441,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     /** The budget for background work that runs on the first shard's mailbox. */
     public BackgroundBudget firstShardBudget() {
-        return first.context().budget();
+        return firstShard.context().budget();
     }
 
     public NodeSettings settings() {

@@ -6,7 +6,7 @@ import coterie.replication.repair.ScrubStatus;
 import coterie.replication.repair.hint.HintAges;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -18,19 +18,19 @@ import java.util.function.IntConsumer;
 public final class NodeRepair {
 
     private final Shards shards;
-    private final AntiEntropyTimer rounds;
+    private final AntiEntropyTimer timer;
     private final HintAges hintAges = new HintAges();
 
     NodeRepair(Shards shards) {
         this.shards = shards;
-        this.rounds =
+        this.timer =
                 new AntiEntropyTimer(
                         shards.first().context(),
-                        round -> shards.postToAll(shard -> shard.startRound(round)));
+                        round -> shards.postToAll(shard -> shard.startRepairRound(round)));
     }
 
     void start() {
-        shards.first().post(rounds::start);
+        shards.first().post(timer::start);
     }
 
     /**
@@ -39,11 +39,11 @@ public final class NodeRepair {
      * @param listener hears the round's number, on the mailbox of a shard
      */
     public void startRound(IntConsumer listener) {
-        shards.first().post(() -> listener.accept(rounds.beginOne()));
+        shards.first().post(() -> listener.accept(timer.startRound()));
     }
 
     /** How far the last round of anti-entropy has come. */
-    public AntiEntropyStatus antiEntropy() {
+    public AntiEntropyStatus antiEntropyStatus() {
         return shards.stream()
                 .map(shard -> shard.antiEntropy().status())
                 .reduce(AntiEntropyStatus::plus)
@@ -55,25 +55,25 @@ public final class NodeRepair {
      *
      * @param listener hears of them, by shard, partition and peer, on the mailbox of a shard
      */
-    public void exchanges(Consumer<List<PeerRepairStatus>> listener) {
-        gather(0, new ArrayList<>(), listener);
+    public void peerStatuses(Consumer<List<PeerRepairStatus>> listener) {
+        collectStatuses(0, new ArrayList<>(), listener);
     }
 
-    private void gather(
-            int shard, List<PeerRepairStatus> found, Consumer<List<PeerRepairStatus>> listener) {
+    private void collectStatuses(
+            int shard, List<PeerRepairStatus> statuses, Consumer<List<PeerRepairStatus>> listener) {
         shards.get(shard)
                 .post(() -> {
-                    found.addAll(shards.get(shard).antiEntropy().exchanges());
+                    statuses.addAll(shards.get(shard).antiEntropy().peerStatuses());
                     if (shard + 1 == shards.size()) {
-                        listener.accept(List.copyOf(found));
+                        listener.accept(List.copyOf(statuses));
                     } else {
-                        gather(shard + 1, found, listener);
+                        collectStatuses(shard + 1, statuses, listener);
                     }
                 });
     }
 
     /** What the search for damaged records has done. */
-    public ScrubStatus scrub() {
+    public ScrubStatus scrubStatus() {
         return shards.stream()
                 .map(shard -> shard.scrub().status())
                 .reduce(ScrubStatus::plus)
@@ -81,18 +81,19 @@ public final class NodeRepair {
     }
 
     /** A member has said how old its oldest hint is; on the first shard's mailbox. */
-    void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
-        shards.postToAll(
-                shard -> shard.tombstones().heardOldestHint(member, askedAtNanos, ageMillis));
+    void onOldestHintReported(NodeId member, long requestedAtNanos, long ageMillis) {
+        shards.postToAll(shard ->
+                shard.tombstoneCollector()
+                        .onOldestHintReported(member, requestedAtNanos, ageMillis));
     }
 
     /** The age of this node's oldest hint, see {@link HintAges}; on the first shard's mailbox. */
     long oldestHintMillis() {
         Environment environment = shards.first().context().environment();
-        List<HintCount> hints =
+        List<HintBacklog> hints =
                 shards.stream()
-                        .flatMap(shard -> shard.context().engine().hintCounts().stream())
+                        .flatMap(shard -> shard.context().engine().hintBacklogs().stream())
                         .toList();
-        return hintAges.oldestMillis(environment.nanos(), environment.wallMillis(), hints);
+        return hintAges.oldestAgeMillis(environment.nanos(), environment.wallMillis(), hints);
     }
 }

@@ -16,13 +16,14 @@ import coterie.ring.NodeId;
 import java.util.function.Consumer;
 
 /** Passes each request for ordinary keys to the coordinator of the responsible shard. */
-record OrdinaryKeyRouter(ClusterView cluster, Shards shards, CollectionGate gate)
+record OrdinaryKeyRouter(
+        ClusterView cluster, Shards shards, CollectionSupportCheck collectionSupport)
         implements KeyValueStore {
 
     @Override
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
         Shard shard = shards.of(request.key());
-        if (gate.admits(request.key().bucket(), listener)) {
+        if (collectionSupport.checkBucket(request.key().bucket(), listener)) {
             shard.post(() -> shard.coordinator().get(request, listener));
         }
     }
@@ -30,25 +31,26 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards, CollectionGate gate
     @Override
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
         Shard shard = shards.of(request.key());
-        if (gate.admits(request.key().bucket(), listener)) {
+        if (collectionSupport.checkBucket(request.key().bucket(), listener)) {
             shard.post(() -> shard.coordinator().put(request, listener));
         }
     }
 
     @Override
-    public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
+    public void readReplica(
+            Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
         Shard shard = shards.of(key);
         if (!cluster.topology().hasMember(member)) {
             shard.post(() -> listener.accept(new Failure.UnknownMember(member)));
-        } else if (gate.admits(key.bucket(), listener)) {
-            shard.post(() -> shard.coordinator().held(key, member, timeoutNanos, listener));
+        } else if (collectionSupport.checkBucket(key.bucket(), listener)) {
+            shard.post(() -> shard.coordinator().readReplica(key, member, timeoutNanos, listener));
         }
     }
 
     @Override
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         Shard shard = shards.of(request);
-        if (gate.admits(request.bucket(), listener)) {
+        if (collectionSupport.checkBucket(request.bucket(), listener)) {
             shard.post(() -> shard.coordinator().list(request, listener));
         }
     }
@@ -56,7 +58,7 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards, CollectionGate gate
     @Override
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         Shard shard = shards.of(request);
-        if (gate.admitsCollections(listener)) {
+        if (collectionSupport.checkSupported(listener)) {
             shard.post(() -> shard.coordinator().range(request, listener));
         }
     }

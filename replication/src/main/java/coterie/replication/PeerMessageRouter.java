@@ -25,55 +25,68 @@ record PeerMessageRouter(
         Shards shards,
         Reachability reachability,
         @Nullable MetadataLog metadataLog,
-        @Nullable RingController duties,
-        @Nullable RollbackGuard guard)
+        @Nullable RingController ringController,
+        @Nullable RollbackGuard rollbackGuard)
         implements PeerListener {
 
     @Override
-    public void received(NodeId from, Message message) {
+    public void onMessage(NodeId from, Message message) {
         switch (message) {
             case PeerRequest<?> request -> {
                 Shard shard = shards.of(request);
-                shard.post(() -> shard.take(from, request));
+                shard.post(() -> shard.receive(from, request));
             }
-            case Gossip gossip -> shards.first().post(() -> reachability.received(from, gossip));
+            case Gossip gossip -> shards.first().post(() -> reachability.onMessage(from, gossip));
             case ConsensusMessage consensus -> {
-                if (guard == null || guard.isSettled() || !consensus.message().asksForVote()) {
-                    shards.postTo(metadataLog, role -> role.received(from, consensus.message()));
+                if (rollbackGuard == null
+                        || rollbackGuard.isCheckComplete()
+                        || !consensus.message().isVoteRequest()) {
+                    shards.postToComponent(
+                            metadataLog,
+                            component -> component.onMessage(from, consensus.message()));
                 }
             }
-            case RingReport report -> shards.postTo(duties, role -> role.received(from, report));
-            case LeaseGrant grant -> shards.postTo(duties, role -> role.received(from, grant));
+            case RingReport report ->
+                    shards.postToComponent(
+                            ringController, component -> component.onMessage(from, report));
+            case LeaseGrant grant ->
+                    shards.postToComponent(
+                            ringController, component -> component.onMessage(from, grant));
             case WitnessRequest request ->
-                    shards.postTo(guard, role -> role.received(from, request));
-            case PositionReport report -> shards.postTo(guard, role -> role.received(from, report));
-            case WitnessReply answer -> shards.postTo(guard, role -> role.received(from, answer));
+                    shards.postToComponent(
+                            rollbackGuard, component -> component.onMessage(from, request));
+            case PositionReport report ->
+                    shards.postToComponent(
+                            rollbackGuard, component -> component.onMessage(from, report));
+            case WitnessReply reply ->
+                    shards.postToComponent(
+                            rollbackGuard, component -> component.onMessage(from, reply));
             case PeerReply reply -> {
-                int number = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
-                if (number < shards.size()) {
-                    Shard shard = shards.get(number);
-                    shard.post(() -> shard.take(from, reply));
+                int shardIndex = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
+                if (shardIndex < shards.size()) {
+                    Shard shard = shards.get(shardIndex);
+                    shard.post(() -> shard.receive(from, reply));
                 }
             }
         }
     }
 
     @Override
-    public void connected(NodeId peer) {
-        shards.postToAll(shard -> shard.connected(peer));
-        shards.first().post(() -> reachability.connected(peer));
-        shards.postTo(guard, role -> role.connected(peer));
-        shards.postTo(metadataLog, role -> role.connected(peer));
+    public void onConnected(NodeId peer) {
+        shards.postToAll(shard -> shard.onConnected(peer));
+        shards.first().post(() -> reachability.onConnected(peer));
+        shards.postToComponent(rollbackGuard, component -> component.onConnected(peer));
+        shards.postToComponent(metadataLog, component -> component.onConnected(peer));
     }
 
     @Override
-    public void disconnected(NodeId peer) {
-        shards.postToAll(shard -> shard.disconnected(peer));
-        shards.first().post(() -> reachability.disconnected(peer));
-        shards.postTo(guard, role -> role.disconnected(peer));
+    public void onDisconnected(NodeId peer) {
+        shards.postToAll(shard -> shard.onDisconnected(peer));
+        shards.first().post(() -> reachability.onDisconnected(peer));
+        shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));
     }
 
     /** Changes nothing by itself: the peer counts as disconnected besides. */
     @Override
-    public void turnedAway(NodeId by, String detail) {}
+    public void onRejectedAsFormerMember(NodeId peer, String detail) {}
 }

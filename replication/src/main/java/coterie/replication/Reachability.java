@@ -22,36 +22,36 @@ import java.util.random.RandomGenerator;
 final class Reachability implements GossipPort, GossipListener {
 
     private final Node node;
-    private final Shard first;
+    private final Shard firstShard;
     private final ShardContext shard;
     private final Gossiper gossiper;
-    private final Set<NodeId> lost = new TreeSet<>();
-    private volatile Set<NodeId> unreachable = Set.of();
+    private final Set<NodeId> unreachableMembers = new TreeSet<>();
+    private volatile Set<NodeId> unreachableSnapshot = Set.of();
     private volatile Epoch highestEpoch;
 
     /**
-     * @param first the shard on whose mailbox it runs
+     * @param firstShard the shard on whose mailbox it runs
      */
-    Reachability(Node node, Shard first) {
+    Reachability(Node node, Shard firstShard) {
         this.node = node;
-        this.first = first;
-        this.shard = first.context();
+        this.firstShard = firstShard;
+        this.shard = firstShard.context();
         this.highestEpoch = shard.epoch();
         this.gossiper =
                 new Gossiper(
                         shard.self(),
-                        shard.rings().agreed().membership().states().keySet(),
-                        GossipSettings.every(shard.settings().probeIntervalNanos()),
+                        shard.rings().metadata().membership().states().keySet(),
+                        GossipSettings.withProbeInterval(shard.settings().probeIntervalNanos()),
                         this,
                         this);
     }
 
     /** The shard goes by another ring: who is gone is forgotten, and who is new is probed. */
-    void ringChanged() {
-        Set<NodeId> members = shard.rings().agreed().membership().states().keySet();
-        gossiper.membersAre(members);
-        if (lost.retainAll(members)) {
-            unreachable = Set.copyOf(lost);
+    void onRingChanged() {
+        Set<NodeId> members = shard.rings().metadata().membership().states().keySet();
+        gossiper.setMembers(members);
+        if (unreachableMembers.retainAll(members)) {
+            unreachableSnapshot = Set.copyOf(unreachableMembers);
         }
         highestEpoch = gossiper.highestEpoch();
     }
@@ -61,21 +61,21 @@ final class Reachability implements GossipPort, GossipListener {
         gossiper.start();
     }
 
-    void received(NodeId from, Gossip message) {
-        gossiper.received(from, message);
+    void onMessage(NodeId from, Gossip message) {
+        gossiper.onMessage(from, message);
     }
 
-    void connected(NodeId peer) {
-        gossiper.connected(peer);
+    void onConnected(NodeId peer) {
+        gossiper.onConnected(peer);
     }
 
-    void disconnected(NodeId peer) {
-        gossiper.disconnected(peer);
+    void onDisconnected(NodeId peer) {
+        gossiper.onDisconnected(peer);
     }
 
     /** Whether the node can reach the member, as far as it knows. */
     boolean isReachable(NodeId member) {
-        return !unreachable.contains(member);
+        return !unreachableSnapshot.contains(member);
     }
 
     /** The newest ring that any member was heard to go by. */
@@ -84,24 +84,24 @@ final class Reachability implements GossipPort, GossipListener {
     }
 
     @Override
-    public void reachable(NodeId member, boolean reachable) {
-        shard.happened(reachable ? Event.MEMBER_BACK : Event.MEMBER_LOST);
+    public void onReachabilityChanged(NodeId member, boolean reachable) {
+        shard.recordEvent(reachable ? Event.MEMBER_REACHABLE_AGAIN : Event.MEMBER_UNREACHABLE);
         if (reachable) {
-            lost.remove(member);
+            unreachableMembers.remove(member);
         } else {
-            lost.add(member);
+            unreachableMembers.add(member);
         }
-        unreachable = Set.copyOf(lost);
-        node.reachChanged(member, reachable);
+        unreachableSnapshot = Set.copyOf(unreachableMembers);
+        node.onReachabilityChanged(member, reachable);
     }
 
     @Override
-    public void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
-        node.repair().heardOldestHint(member, askedAtNanos, ageMillis);
+    public void onOldestHintReported(NodeId member, long requestedAtNanos, long ageMillis) {
+        node.repair().onOldestHintReported(member, requestedAtNanos, ageMillis);
     }
 
     @Override
-    public void heardNewerEpoch(NodeId from, Epoch epoch) {
+    public void onNewerEpoch(NodeId from, Epoch epoch) {
         highestEpoch = epoch;
         shard.fetchRing(from);
     }
@@ -112,8 +112,8 @@ final class Reachability implements GossipPort, GossipListener {
     }
 
     @Override
-    public void after(long delayNanos, Runnable task) {
-        shard.environment().after(delayNanos, task);
+    public void schedule(long delayNanos, Runnable task) {
+        shard.environment().schedule(delayNanos, task);
     }
 
     @Override
@@ -134,17 +134,17 @@ final class Reachability implements GossipPort, GossipListener {
     /** Keys are spread over the shards evenly, so the first one's load stands for the node's. */
     @Override
     public int load() {
-        return first.context().inFlight().load();
+        return firstShard.context().requestLimiter().load();
     }
 
     /** Over all shards: a tombstone waits for the oldest hint that anybody may still bring. */
     @Override
-    public long oldestHintMillis() {
+    public long oldestHintAgeMillis() {
         return node.repair().oldestHintMillis();
     }
 
     @Override
-    public void happened(Event event) {
-        shard.happened(event);
+    public void recordEvent(Event event) {
+        shard.recordEvent(event);
     }
 }

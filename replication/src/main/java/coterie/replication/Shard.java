@@ -4,7 +4,7 @@ import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.quorum.Coordinator;
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.AntiEntropy;
@@ -12,15 +12,15 @@ import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.RepairResponder;
 import coterie.replication.repair.Scrub;
 import coterie.replication.repair.TombstoneCollector;
-import coterie.replication.repair.TreeRebuild;
+import coterie.replication.repair.TreeRebuilder;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.repair.hint.HintDelivery;
 import coterie.replication.repair.transfer.Transfers;
-import coterie.replication.report.Reporting;
+import coterie.replication.report.MemberReportService;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.PeerReply;
@@ -44,58 +44,64 @@ import java.util.List;
  */
 public final class Shard {
 
-    private final ShardParts parts;
+    private final ShardDependencies dependencies;
     private final ShardContext context;
     private final Replica replica;
     private final Coordinator coordinator;
-    private final StrongShard strong;
-    private final EpochFilter fence;
+    private final StrongShard strongShard;
+    private final EpochFilter epochFilter;
     private final HintDelivery hintDelivery;
     private final AntiEntropy antiEntropy;
-    private final TombstoneCollector tombstones;
-    private final RepairResponder partner;
+    private final TombstoneCollector tombstoneCollector;
+    private final RepairResponder repairResponder;
     private final Scrub scrub;
     private final ExpiryLoop expiry;
     private final Transfers transfers;
-    private final Reporting reporting;
+    private final MemberReportService reporting;
     private final FeedReplica feeds;
     private final FeedIndexer indexer;
 
     /**
      * @param context what all its roles may know
      * @param partitions those that the shard has
-     * @param shards the number of shards of the node
+     * @param shardCount the number of shards of the node
      */
-    Shard(ShardParts parts, ShardContext context, List<PartitionId> partitions, int shards) {
-        this.parts = parts;
+    Shard(
+            ShardDependencies dependencies,
+            ShardContext context,
+            List<PartitionId> partitions,
+            int shardCount) {
+        this.dependencies = dependencies;
         this.context = context;
-        DroppedHintRepair missedHints = new DroppedHintRepair(context);
-        Completeness completeness = new Completeness(context, missedHints);
-        PrunedContextEntries forgotten = new PrunedContextEntries();
-        this.replica = new Replica(context, completeness);
-        this.coordinator = new Coordinator(context, replica, forgotten);
-        this.strong = new StrongShard(context, partitions);
-        this.fence = new EpochFilter(context, coordinator, this::serve);
+        DroppedHintRepair droppedHintRepair = new DroppedHintRepair(context);
+        DataLossTracker dataLossTracker = new DataLossTracker(context, droppedHintRepair);
+        PrunedContextEntries prunedEntries = new PrunedContextEntries();
+        this.replica = new Replica(context, dataLossTracker);
+        this.coordinator = new Coordinator(context, replica, prunedEntries);
+        this.strongShard = new StrongShard(context, partitions);
+        this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
 
-        RepairContext repair = new RepairContext(context, completeness, new TreeRebuild(context));
-        this.antiEntropy = new AntiEntropy(repair, missedHints, partitions);
-        this.tombstones = new TombstoneCollector(context, antiEntropy, forgotten, partitions);
-        this.partner = new RepairResponder(repair, antiEntropy, tombstones);
-        this.scrub = new Scrub(context, completeness, partitions);
-        this.expiry = ExpiryLoop.ofRecords(context);
+        RepairContext repair =
+                new RepairContext(context, dataLossTracker, new TreeRebuilder(context));
+        this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
+        this.tombstoneCollector =
+                new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
+        this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
+        this.scrub = new Scrub(context, dataLossTracker, partitions);
+        this.expiry = ExpiryLoop.forOrdinaryKeys(context);
         this.transfers = new Transfers(repair, partitions);
-        this.reporting = new Reporting(context, parts.mailbox());
-        this.feeds = new FeedReplica(context, completeness, strong, partitions, shards);
+        this.reporting = new MemberReportService(context, dependencies.mailbox());
+        this.feeds = new FeedReplica(context, dataLossTracker, strongShard, partitions, shardCount);
         this.indexer = new FeedIndexer(context);
     }
 
     /** Begins what it does of its own accord. */
     void start() {
-        strong.start();
+        strongShard.start();
         hintDelivery.start();
         antiEntropy.start();
-        tombstones.start();
+        tombstoneCollector.start();
         scrub.start();
         transfers.start();
         expiry.startIfSupported();
@@ -105,81 +111,82 @@ public final class Shard {
     /**
      * From now on this shard goes by this: its roles, and the requests that are in progress, too.
      *
-     * @param next no older than what it went by
+     * @param metadata no older than what it went by
      */
-    public void adopt(ClusterMetadata next) {
-        if (!context.rings().adopt(next)) {
-            strong.agreed();
+    public void adopt(ClusterMetadata metadata) {
+        if (!context.rings().adopt(metadata)) {
+            strongShard.onMetadataChanged();
         } else {
-            strong.ringChanged(); // before others may say that all is fetched
-            antiEntropy.ringChanged();
-            tombstones.ringChanged();
-            transfers.ringChanged();
-            context.inProgress().ringChanged();
-            fence.ringChanged();
-            hintDelivery.ringChanged();
+            strongShard.onRingChanged(); // before others may say that all is fetched
+            antiEntropy.onRingChanged();
+            tombstoneCollector.onRingChanged();
+            transfers.onRingChanged();
+            context.activeOperations().onRingChanged();
+            epochFilter.onRingChanged();
+            hintDelivery.onRingChanged();
         }
         expiry.startIfSupported();
         indexer.reconcile();
     }
 
     /** Takes another node's request: serves it, now or later, or rejects it. */
-    public void take(NodeId from, PeerRequest<?> request) {
-        fence.admit(from, request);
+    public void receive(NodeId from, PeerRequest<?> request) {
+        epochFilter.admit(from, request);
     }
 
     /** Serves another node's request, by whatever ring it comes. */
     public void serve(NodeId from, PeerRequest<?> request) {
         switch (request) {
             case PeerRequest.Read read -> replica.read(from, read);
-            case WriteRequest.Replicate replicate -> replica.replicate(from, replicate);
-            case WriteRequest.ReplicateDelta delta -> replica.replicate(from, delta);
-            case WriteRequest.Deliver deliver -> replica.deliver(from, deliver);
-            case WriteRequest.ForwardWrite write -> coordinator.forwarded(from, write);
-            case PeerRequest.ListKeys list -> replica.list(from, list);
-            case ReadRange range when range.fetch().isStrong() -> strong.serve(from, range);
-            case ReadRange range -> replica.range(from, range);
+            case WriteRequest.Replicate replicate -> replica.storeReplicatedWrite(from, replicate);
+            case WriteRequest.ReplicateDelta delta -> replica.storeReplicatedWrite(from, delta);
+            case WriteRequest.DeliverHint hintRequest ->
+                    replica.storeHandedOffRecord(from, hintRequest);
+            case WriteRequest.ForwardWrite write -> coordinator.onForwardedWrite(from, write);
+            case PeerRequest.ListKeys list -> replica.serveKeyListing(from, list);
+            case ReadRange range when range.fetch().isStrong() -> strongShard.serve(from, range);
+            case ReadRange range -> replica.serveRangeRead(from, range);
             case PeerRequest.Probe probe ->
-                    context.reply(from, new PeerReply.Present(probe.id(), context.epoch()));
+                    context.reply(from, new PeerReply.Ack(probe.id(), context.epoch()));
             case ReportRequest report -> reporting.serve(from, report);
             case FeedPeerRequest<?> feed -> feeds.serve(from, feed);
-            case RegisterRequest<?> register -> strong.serve(from, register);
-            case RepairRequest<?> repair -> partner.serve(from, repair);
+            case RegisterRequest<?> register -> strongShard.serve(from, register);
+            case RepairRequest<?> repair -> repairResponder.serve(from, repair);
         }
     }
 
     /** Takes the reply to a request of this shard. */
-    public void take(NodeId from, PeerReply reply) {
-        if (!context.calls().answered(from, reply)) {
-            context.happened(Event.LATE_REPLY_IGNORED);
+    public void receive(NodeId from, PeerReply reply) {
+        if (!context.pendingCalls().onReply(from, reply)) {
+            context.recordEvent(Event.LATE_REPLY_IGNORED);
         }
     }
 
-    void connected(NodeId peer) {
-        context.connected(peer);
-        back(peer);
+    void onConnected(NodeId peer) {
+        context.onConnected(peer);
+        onMemberReachable(peer);
     }
 
     /** The node can reach the member again. */
-    void back(NodeId member) {
-        hintDelivery.back(member);
-        antiEntropy.back();
-        strong.back();
+    void onMemberReachable(NodeId member) {
+        hintDelivery.onPeerReachable(member);
+        antiEntropy.onPeerReachable();
+        strongShard.onMemberReachable();
     }
 
     /** A round of anti-entropy begins. */
-    void startRound(int round) {
+    void startRepairRound(int round) {
         antiEntropy.startRound(round);
-        strong.startRound();
+        strongShard.startRepairRound();
     }
 
-    public void disconnected(NodeId peer) {
-        context.disconnected(peer);
+    public void onDisconnected(NodeId peer) {
+        context.onDisconnected(peer);
     }
 
     /** Runs the task in this shard. */
     void post(Runnable task) {
-        parts.mailbox().post(task);
+        dependencies.mailbox().post(task);
     }
 
     public ShardContext context() {
@@ -190,24 +197,24 @@ public final class Shard {
         return coordinator;
     }
 
-    StrongShard strong() {
-        return strong;
+    StrongShard strongShard() {
+        return strongShard;
     }
 
     public AntiEntropy antiEntropy() {
         return antiEntropy;
     }
 
-    public TombstoneCollector tombstones() {
-        return tombstones;
+    public TombstoneCollector tombstoneCollector() {
+        return tombstoneCollector;
     }
 
-    Reporting reporting() {
+    MemberReportService reporting() {
         return reporting;
     }
 
     long overdueExpiryMillis() {
-        return Math.max(expiry.overdueMillis(), strong.overdueExpiryMillis());
+        return Math.max(expiry.overdueMillis(), strongShard.overdueExpiryMillis());
     }
 
     Scrub scrub() {
@@ -215,9 +222,9 @@ public final class Shard {
     }
 
     /** How far it is with all that it has to fetch and to hand over; from any thread. */
-    TransferStatus progress() {
+    TransferStatus transferStatus() {
         TransferStatus status = transfers.status();
-        return status.plusFetches(strong.status().learningPartitions());
+        return status.plusFetches(strongShard.status().learningPartitions());
     }
 
     /** What this shard has to fetch and to hand over while the ring changes. */

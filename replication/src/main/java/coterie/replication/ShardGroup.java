@@ -21,34 +21,35 @@ final class ShardGroup implements RingPort, RollbackPort {
 
     private final Node node;
     private final List<Shard> shards;
-    private final LocalDiskId disk;
+    private final LocalDiskId diskId;
     private final @Nullable MetadataLog metadataLog;
-    private final boolean beganEmpty;
+    private final boolean wasDataLossKnownAtStart;
 
-    ShardGroup(Node node, List<Shard> shards, LocalDiskId disk, @Nullable MetadataLog metadataLog) {
-        this.disk = disk;
+    ShardGroup(
+            Node node, List<Shard> shards, LocalDiskId diskId, @Nullable MetadataLog metadataLog) {
+        this.diskId = diskId;
         this.node = node;
         this.shards = shards;
         this.metadataLog = metadataLog;
-        this.beganEmpty =
-                shards.stream().allMatch(shard -> shard.context().engine().startedEmpty());
+        this.wasDataLossKnownAtStart =
+                shards.stream().allMatch(shard -> shard.context().engine().mayHaveLostData());
     }
 
     @Override
     public @Nullable TransferStatus transfers() {
-        TransferStatus sum = TransferStatus.idle(node.adopted());
+        TransferStatus sum = TransferStatus.idle(node.adoptedEpoch());
         for (TransferStatus status : node.transfers()) {
             if (!status.epoch().equals(sum.epoch())) {
                 return null;
             }
-            sum = sum.plus(status, TransferStatus.MAX_RUNNING);
+            sum = sum.plus(status, TransferStatus.MAX_LISTED_TRANSFERS);
         }
         return sum;
     }
 
     @Override
-    public void mayFetch(Epoch begun) {
-        node.mayFetch(begun);
+    public void allowFetching(Epoch epoch) {
+        node.allowFetching(epoch);
     }
 
     @Override
@@ -62,22 +63,22 @@ final class ShardGroup implements RingPort, RollbackPort {
     }
 
     @Override
-    public List<NodeId> others() {
-        return node.agreed().membership().states().keySet().stream()
+    public List<NodeId> otherMembers() {
+        return node.metadata().membership().states().keySet().stream()
                 .filter(member -> !member.equals(node.self()))
                 .toList();
     }
 
     @Override
-    public boolean isGivenUp(NodeId member) {
-        return node.agreed().membership().states().get(member) == MemberState.REMOVED;
+    public boolean isRemoved(NodeId member) {
+        return node.metadata().membership().states().get(member) == MemberState.REMOVED;
     }
 
     @Override
     public long position() {
         long sum = 0;
         for (Shard shard : shards) {
-            sum += shard.context().engine().position();
+            sum += shard.context().engine().lastCommitNumber();
         }
         return sum;
     }
@@ -86,9 +87,9 @@ final class ShardGroup implements RingPort, RollbackPort {
     public long recoveredPosition() {
         List<StorageEngine> engines =
                 shards.stream().map(shard -> shard.context().engine()).toList();
-        return engines.stream().anyMatch(StorageEngine::startedEmpty)
+        return engines.stream().anyMatch(StorageEngine::mayHaveLostData)
                 ? Long.MAX_VALUE
-                : engines.stream().mapToLong(StorageEngine::recoveredPosition).sum();
+                : engines.stream().mapToLong(StorageEngine::recoveredCommitNumber).sum();
     }
 
     @Override
@@ -101,38 +102,38 @@ final class ShardGroup implements RingPort, RollbackPort {
      * from a copy even then.
      */
     @Override
-    public void forgot(Runnable durable) {
-        MetadataLog part = metadataLog;
-        if (part == null) {
-            forgotten(durable);
+    public void onDataLossDetected(Runnable onDurable) {
+        MetadataLog log = metadataLog;
+        if (log == null) {
+            recordDataLoss(onDurable);
         } else {
-            part.forgot();
-            forgotten(() -> part.onceDurable(durable));
+            log.onRollbackDetected();
+            recordDataLoss(() -> log.onceDurable(onDurable));
         }
     }
 
-    private void forgotten(Runnable durable) {
-        Shard first = shards.getFirst();
-        if (beganEmpty) {
-            disk.forget(() -> first.post(durable));
+    private void recordDataLoss(Runnable onDurable) {
+        Shard firstShard = shards.getFirst();
+        if (wasDataLossKnownAtStart) {
+            diskId.renew(() -> firstShard.post(onDurable));
             return;
         }
-        first.context().happened(Event.FOLDER_ROLLED_BACK);
-        disk.forget(() -> haveForgotten(durable));
+        firstShard.context().recordEvent(Event.DATA_DIRECTORY_ROLLED_BACK);
+        diskId.renew(() -> markShardsUnverified(onDurable));
     }
 
-    private void haveForgotten(Runnable durable) {
-        Shard first = shards.getFirst();
-        List<Shard> left = new ArrayList<>(shards);
+    private void markShardsUnverified(Runnable onDurable) {
+        Shard firstShard = shards.getFirst();
+        List<Shard> pendingShards = new ArrayList<>(shards);
         for (Shard shard : shards) {
-            Runnable done =
+            Runnable onShardDone =
                     () ->
-                            first.post(() -> {
-                                if (left.remove(shard) && left.isEmpty()) {
-                                    durable.run();
+                            firstShard.post(() -> {
+                                if (pendingShards.remove(shard) && pendingShards.isEmpty()) {
+                                    onDurable.run();
                                 }
                             });
-            shard.post(() -> shard.antiEntropy().forgot(done));
+            shard.post(() -> shard.antiEntropy().onRollbackDetected(onShardDone));
         }
     }
 }

@@ -31,8 +31,8 @@ final class Shards {
         return shards.getFirst();
     }
 
-    Shard get(int number) {
-        return shards.get(number);
+    Shard get(int index) {
+        return shards.get(index);
     }
 
     int size() {
@@ -74,9 +74,9 @@ final class Shards {
     }
 
     /** Runs a task of a node-wide role on the first shard's mailbox, if the node has that role. */
-    <R> void postTo(@Nullable R role, Consumer<R> task) {
-        if (role != null) {
-            first().post(() -> task.accept(role));
+    <R> void postToComponent(@Nullable R component, Consumer<R> task) {
+        if (component != null) {
+            first().post(() -> task.accept(component));
         }
     }
 }

@@ -20,70 +20,83 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Passes each request for strong keys to the responsible shard. */
-record StrongKeyRouter(ClusterView cluster, Shards shards, CollectionGate gate, LocalDiskId disk)
+record StrongKeyRouter(
+        ClusterView cluster,
+        Shards shards,
+        CollectionSupportCheck collectionSupport,
+        LocalDiskId diskId)
         implements StrongKeys {
 
     @Override
-    public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
-        if (gate.admits(request.key().bucket(), listener)) {
-            post(shards.of(request.key()), keys -> keys.request(request, listener), listener);
-        }
-    }
-
-    @Override
-    public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
-        if (request.parts().stream().allMatch(part -> gate.admits(part.key().bucket(), listener))) {
+    public void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
+        if (collectionSupport.checkBucket(request.key().bucket(), listener)) {
             post(
-                    shards.of(Transactions.recordOf(request.id())),
-                    keys -> keys.transact(request, listener),
+                    shards.of(request.key()),
+                    strongShard -> strongShard.executeClientRequest(request, listener),
                     listener);
         }
     }
 
     @Override
-    public void snapshot(List<Key> named, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
-        if (named.stream().allMatch(key -> gate.admits(key.bucket(), listener))) {
+    public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
+        if (request.parts().stream()
+                .allMatch(part -> collectionSupport.checkBucket(part.key().bucket(), listener))) {
             post(
-                    shards.of(named.getFirst()),
-                    keys -> keys.snapshot(named, timeoutNanos, listener),
+                    shards.of(Transactions.recordKeyOf(request.id())),
+                    strongShard -> strongShard.transact(request, listener),
+                    listener);
+        }
+    }
+
+    @Override
+    public void snapshot(
+            List<Key> requestedKeys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
+        if (requestedKeys.stream()
+                .allMatch(key -> collectionSupport.checkBucket(key.bucket(), listener))) {
+            post(
+                    shards.of(requestedKeys.getFirst()),
+                    strongShard -> strongShard.readSnapshot(requestedKeys, timeoutNanos, listener),
                     listener);
         }
     }
 
     @Override
     public void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
-        if (gate.admits(request.bucket(), listener)) {
-            post(shards.of(request), keys -> keys.list(request, listener), listener);
+        if (collectionSupport.checkBucket(request.bucket(), listener)) {
+            post(shards.of(request), strongShard -> strongShard.list(request, listener), listener);
         }
     }
 
     @Override
     public void rangeStrong(RangeRequest request, Consumer<RangeOutcome> listener) {
-        if (gate.admitsCollections(listener)) {
-            post(shards.of(request), keys -> keys.range(request, listener), listener);
+        if (collectionSupport.checkSupported(listener)) {
+            post(
+                    shards.of(request),
+                    strongShard -> strongShard.readRange(request, listener),
+                    listener);
         }
     }
 
     @Override
     public StrongStatus strongStatus() {
         return shards.stream()
-                .map(shard -> shard.strong().status())
+                .map(shard -> shard.strongShard().status())
                 .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 
     /** A cluster's first request has the disks registered, and tries again meanwhile. */
-    void post(Shard shard, Consumer<StrongShard> request, Consumer<? super Failure> rejected) {
-        Runnable task = () -> request.accept(shard.strong());
-        if (cluster.agreed().strong().areInUse()) {
+    void post(Shard shard, Consumer<StrongShard> request, Consumer<? super Failure> onRejected) {
+        Runnable task = () -> request.accept(shard.strongShard());
+        if (cluster.metadata().strong().isInUse()) {
             shard.post(task);
             return;
         }
         shards.first()
                 .post(() -> {
-                    if (disk.wantStrongKeys()) {
+                    if (diskId.requestStrongKeys()) {
                         shard.post(task);
                     } else {
-                        rejected.accept(
+                        onRejected.accept(
                                 new Failure.NotReady(
                                         "strong keys are available once every member"
                                                 + " runs a version that supports them"));

@@ -27,219 +27,224 @@ class DirectoryRollbackTest {
 
     private static final Key KEY = ShardFixture.key(0);
 
-    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 8);
 
     @BeforeEach
-    void settle() {
-        troupe.pass(10_000);
+    void awaitStartup() {
+        cluster.advanceMillis(10_000);
     }
 
     private Dot write(String node, String text) {
-        CausalContext seen = troupe.held(node, KEY).siblings().context();
+        CausalContext context = cluster.readLocal(node, KEY).siblings().context();
         Content value = new Content("text/plain", text.getBytes(StandardCharsets.UTF_8));
-        troupe.update(
+        cluster.update(
                 node,
-                new Slot.Own(KEY),
-                new CoordinatedWrite(seen, value, 0, 3, NodeSettings.DEFAULT.siblings()));
-        return lastDot(troupe.held(node, KEY));
+                new Slot.LocalReplica(KEY),
+                new CoordinatedWrite(context, value, 0, 3, NodeSettings.DEFAULT.siblingLimits()));
+        return lastDot(cluster.readLocal(node, KEY));
     }
 
-    private static Dot lastDot(RecordLookup held) {
-        if (held instanceof RecordLookup.Found(StoredRecord record)) {
+    private static Dot lastDot(RecordLookup current) {
+        if (current instanceof RecordLookup.Found(StoredRecord record)) {
             return record.siblings().values().getFirst().dot();
         }
         throw new AssertionError("nothing is held");
     }
 
     private void restart(String node) {
-        troupe.stop(node);
-        troupe.start(node);
-        troupe.pass(2_000);
+        cluster.stop(node);
+        cluster.start(node);
+        cluster.advanceMillis(2_000);
     }
 
     @Test
-    void anOrderlyRestartGoesOnUnderItsIncarnationSoContextsStaySmall() {
+    void cleanRestartKeepsIncarnationSoContextsStaySmall() {
         Dot first = write("n1", "0");
         for (int restarts = 1; restarts <= 100; restarts++) {
             restart("n1");
             assertThat(write("n1", "" + restarts).actor()).isEqualTo(first.actor());
         }
 
-        assertThat(troupe.held("n1", KEY).siblings().context().vector()).hasSize(1);
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isZero();
+        assertThat(cluster.readLocal("n1", KEY).siblings().context().vector()).hasSize(1);
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isZero();
     }
 
     @Test
-    void aCopyMadeAfterAnOrderlyEndIssuesNoDotAgain() {
+    void restoredCopyOfCleanlyStoppedNodeReusesNoDot() {
         write("n1", "monday");
-        troupe.stop("n1");
-        ScriptedCluster.DirectoryCopy copy = troupe.copy("n1");
-        troupe.start("n1");
-        troupe.pass(2_000);
-        Dot lost = write("n1", "tuesday");
-        troupe.stop("n1");
-        troupe.putBack("n1", copy);
+        cluster.stop("n1");
+        ScriptedCluster.DirectoryCopy copy = cluster.copyDirectory("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(2_000);
+        Dot lostDot = write("n1", "tuesday");
+        cluster.stop("n1");
+        cluster.restoreDirectory("n1", copy);
 
-        troupe.start("n1");
-        Dot early = write("n1", "in haste");
-        troupe.pass(2_000);
-        Dot later = write("n1", "at leisure");
+        cluster.start("n1");
+        Dot dotBeforeCheck = write("n1", "in haste");
+        cluster.advanceMillis(2_000);
+        Dot dotAfterCheck = write("n1", "at leisure");
 
-        assertThat(early.actor().incarnation()).isNotEqualTo(lost.actor().incarnation());
-        assertThat(later.actor().incarnation()).isNotEqualTo(lost.actor().incarnation());
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isEqualTo(1);
+        assertThat(dotBeforeCheck.actor().incarnation())
+                .isNotEqualTo(lostDot.actor().incarnation());
+        assertThat(dotAfterCheck.actor().incarnation()).isNotEqualTo(lostDot.actor().incarnation());
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
     @Test
-    void whoeverCannotAskAllTakesANewIncarnation() {
+    void nodeTakesNewIncarnationWhenAPeerIsDownAtStartup() {
         Dot before = write("n1", "v");
-        troupe.stop("n1");
-        troupe.crash("n3");
-        troupe.start("n1");
-        troupe.pass(10_000);
+        cluster.stop("n1");
+        cluster.crash("n3");
+        cluster.start("n1");
+        cluster.advanceMillis(10_000);
 
         assertThat(write("n1", "w").actor()).isNotEqualTo(before.actor());
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isZero();
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isZero();
     }
 
     /**
      * As a snapshot of a virtual machine: it was made while the node ran, and is from that life.
      */
     @Test
-    void aSnapshotOfALifeThatWentOnIsVerifiedBeforeItCounts() {
-        troupe.store("n1", KEY, ShardFixture.written(1), 3);
-        ScriptedCluster.DirectoryCopy snapshot = troupe.copy("n1");
+    void restoredSnapshotOfRunningNodeIsUnverifiedUntilRepaired() {
+        cluster.store("n1", KEY, ShardFixture.siblingsWithCounter(1), 3);
+        ScriptedCluster.DirectoryCopy snapshot = cluster.copyDirectory("n1");
         for (int i = 0; i < 3; i++) {
-            troupe.store("n1", KEY, ShardFixture.written(2 + i), 3);
-            troupe.pass(10_000);
+            cluster.store("n1", KEY, ShardFixture.siblingsWithCounter(2 + i), 3);
+            cluster.advanceMillis(10_000);
         }
-        troupe.store("n2", KEY, ShardFixture.written(4), 3);
-        troupe.crash("n1");
-        troupe.putBack("n1", snapshot);
+        cluster.store("n2", KEY, ShardFixture.siblingsWithCounter(4), 3);
+        cluster.crash("n1");
+        cluster.restoreDirectory("n1", snapshot);
 
-        troupe.start("n1");
-        assertThat(troupe.node("n1").isVerified()).isFalse();
-        troupe.pass(30_000);
+        cluster.start("n1");
+        assertThat(cluster.node("n1").isVerified()).isFalse();
+        cluster.advanceMillis(30_000);
 
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isEqualTo(1);
-        assertThat(troupe.node("n1").isVerified()).isTrue();
-        assertThat(troupe.held("n1", KEY).siblings()).isEqualTo(ShardFixture.written(4));
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
+        assertThat(cluster.node("n1").isVerified()).isTrue();
+        assertThat(cluster.readLocal("n1", KEY).siblings())
+                .isEqualTo(ShardFixture.siblingsWithCounter(4));
     }
 
     /** Only one of them remembers, and that one is away when the copy is first started. */
     @Test
-    void itIsFoundOutByWhoeverComesBackLater() {
-        troupe.stop("n1");
-        ScriptedCluster.DirectoryCopy copy = troupe.copy("n1");
-        troupe.start("n1");
-        troupe.pass(2_000);
-        troupe.crash("n1");
-        troupe.crash("n3");
-        troupe.crash("n2");
-        troupe.wipe("n2");
-        troupe.putBack("n1", copy);
+    void rollbackIsDetectedOncePeerThatKnowsNewerRunRestarts() {
+        cluster.stop("n1");
+        ScriptedCluster.DirectoryCopy copy = cluster.copyDirectory("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(2_000);
+        cluster.crash("n1");
+        cluster.crash("n3");
+        cluster.crash("n2");
+        cluster.wipe("n2");
+        cluster.restoreDirectory("n1", copy);
 
-        troupe.start("n1");
-        troupe.start("n2");
-        troupe.pass(10_000);
+        cluster.start("n1");
+        cluster.start("n2");
+        cluster.advanceMillis(10_000);
         restart("n1");
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isZero();
-        troupe.start("n3");
-        troupe.pass(2_000);
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isZero();
+        cluster.start("n3");
+        cluster.advanceMillis(2_000);
 
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isEqualTo(1);
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
     /** It writes a lot more in its next life, before it meets those who know of the lost marks. */
     @Test
-    void whatALaterLifeHasDoneDoesNotHideWhatTheEarlierOneLost() {
-        ScriptedCluster.DirectoryCopy snapshot = troupe.copy("n1");
-        troupe.store("n1", KEY, ShardFixture.written(1), 3);
-        troupe.pass(20_000);
-        troupe.crash("n1");
-        troupe.crash("n2");
-        troupe.crash("n3");
-        troupe.putBack("n1", snapshot);
-        troupe.start("n1");
+    void writesAfterRestoreDoNotHideRollback() {
+        ScriptedCluster.DirectoryCopy snapshot = cluster.copyDirectory("n1");
+        cluster.store("n1", KEY, ShardFixture.siblingsWithCounter(1), 3);
+        cluster.advanceMillis(20_000);
+        cluster.crash("n1");
+        cluster.crash("n2");
+        cluster.crash("n3");
+        cluster.restoreDirectory("n1", snapshot);
+        cluster.start("n1");
         for (int i = 0; i < 5; i++) {
-            troupe.store("n1", KEY, ShardFixture.written(2 + i), 3);
-            troupe.pass(10_000);
+            cluster.store("n1", KEY, ShardFixture.siblingsWithCounter(2 + i), 3);
+            cluster.advanceMillis(10_000);
         }
         restart("n1");
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isZero();
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isZero();
 
-        troupe.start("n2");
-        troupe.start("n3");
-        troupe.pass(2_000);
+        cluster.start("n2");
+        cluster.start("n3");
+        cluster.advanceMillis(2_000);
 
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isEqualTo(1);
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
     /** They remember nothing from before, and nothing is written that would have them told. */
     @Test
-    void itIsFoundOutThoughTheOthersHaveLostTheirDisksOneAfterTheOther() {
-        troupe.stop("n1");
-        ScriptedCluster.DirectoryCopy copy = troupe.copy("n1");
-        troupe.start("n1");
-        troupe.pass(2_000);
+    void rollbackIsDetectedAfterPeersLostTheirDisksOneByOne() {
+        cluster.stop("n1");
+        ScriptedCluster.DirectoryCopy copy = cluster.copyDirectory("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(2_000);
         write("n1", "v");
-        troupe.pass(20_000);
+        cluster.advanceMillis(20_000);
         for (String other : List.of("n2", "n3")) {
-            troupe.crash(other);
-            troupe.wipe(other);
-            troupe.start(other);
-            troupe.pass(20_000);
+            cluster.crash(other);
+            cluster.wipe(other);
+            cluster.start(other);
+            cluster.advanceMillis(20_000);
         }
-        troupe.stop("n1");
-        troupe.putBack("n1", copy);
+        cluster.stop("n1");
+        cluster.restoreDirectory("n1", copy);
 
-        troupe.start("n1");
-        troupe.pass(2_000);
+        cluster.start("n1");
+        cluster.advanceMillis(2_000);
 
-        assertThat(troupe.count(Event.FOLDER_ROLLED_BACK)).isEqualTo(1);
+        assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
     /** Those of an older version never answer. */
     @Test
-    void aNodeWhoseMembersDoNotAnswerCountsAfterSomeSeconds() {
-        troupe.onArrival((_, message) -> !(message instanceof WitnessReply));
-        troupe.stop("n1");
-        troupe.start("n1");
-        troupe.pass(4_000);
-        assertThat(troupe.node("n1").isVerified()).isFalse();
+    void nodeBecomesVerifiedAfterTimeoutWhenPeersDoNotReply() {
+        cluster.setMessageFilter((_, message) -> !(message instanceof WitnessReply));
+        cluster.stop("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(4_000);
+        assertThat(cluster.node("n1").isVerified()).isFalse();
 
-        troupe.pass(2_000);
+        cluster.advanceMillis(2_000);
 
-        assertThat(troupe.node("n1").isVerified()).isTrue();
+        assertThat(cluster.node("n1").isVerified()).isTrue();
     }
 
     /** It has to learn again what was chosen, and with another disk: a change of the ring waits. */
     @Test
-    void anOldDirectoryNeverCountsAsOneThatKnowsAllStrongKeys() {
+    void rolledBackNodeDoesNotReportStrongKeysAsFetched() {
         for (String node : List.of("n1", "n2", "n3")) {
-            troupe.node(node)
-                    .findDisk(disk ->
-                            troupe.agree(new Command.SetDisk(ScriptedCluster.id(node), disk)));
+            cluster.node(node)
+                    .loadDiskId(disk ->
+                            cluster.applyMetadata(
+                                    new Command.SetDisk(ScriptedCluster.id(node), disk)));
         }
-        troupe.pass(100);
-        troupe.stop("n1");
-        ScriptedCluster.DirectoryCopy copy = troupe.copy("n1");
-        troupe.start("n1");
-        troupe.pass(2_000);
-        troupe.stop("n1");
-        troupe.putBack("n1", copy);
-        troupe.join("n4");
-        AtomicInteger lost = new AtomicInteger();
-        troupe.onArrival(
-                (_, message) -> !(message instanceof WitnessReply) || lost.incrementAndGet() > 2);
+        cluster.advanceMillis(100);
+        cluster.stop("n1");
+        ScriptedCluster.DirectoryCopy copy = cluster.copyDirectory("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(2_000);
+        cluster.stop("n1");
+        cluster.restoreDirectory("n1", copy);
+        cluster.join("n4");
+        AtomicInteger witnessReplies = new AtomicInteger();
+        cluster.setMessageFilter((_, message) ->
+                !(message instanceof WitnessReply) || witnessReplies.incrementAndGet() > 2);
 
-        troupe.start("n1");
-        List<Long> disks = new ArrayList<>();
-        troupe.node("n1").findDisk(disks::add);
+        cluster.start("n1");
+        List<Long> diskIds = new ArrayList<>();
+        cluster.node("n1").loadDiskId(diskIds::add);
         for (int millis = 0; millis < 3_000; millis++) {
-            assertThat(troupe.status("n1").fetchesLeft()).as("after %d ms", millis).isPositive();
-            troupe.pass(1);
+            assertThat(cluster.transferStatus("n1").fetchesLeft())
+                    .as("after %d ms", millis)
+                    .isPositive();
+            cluster.advanceMillis(1);
         }
-        assertThat(disks).doesNotHaveDuplicates().hasSize(2);
+        assertThat(diskIds).doesNotHaveDuplicates().hasSize(2);
     }
 }

@@ -14,7 +14,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Membership;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.table.ShardTable;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -24,96 +24,98 @@ import org.junit.jupiter.api.Test;
 
 class EpochFilterTest {
 
-    private static final long OWN = 5;
+    private static final long LOCAL_EPOCH = 5;
     private static final int TIMEOUT_MILLIS = 1_000;
     private static final Key KEY = Key.of("b", "k".getBytes(StandardCharsets.UTF_8));
 
-    private final ShardFixture stage = new ShardFixture(3, 8);
-    private final Shard shard = stage.one().shard();
+    private final ShardFixture fixture = new ShardFixture(3, 8);
+    private final Shard shard = fixture.n1().shard();
 
     EpochFilterTest() {
-        shard.adopt(at(OWN));
+        shard.adopt(metadataAt(LOCAL_EPOCH));
     }
 
-    private ClusterMetadata at(long epoch) {
-        ClusterMetadata known = shard.context().rings().agreed();
-        Epoch next = new Epoch(epoch);
+    private ClusterMetadata metadataAt(long epoch) {
+        ClusterMetadata current = shard.context().rings().metadata();
+        Epoch newEpoch = new Epoch(epoch);
         Membership membership =
                 new Membership(
-                        next,
-                        known.membership().ring().at(next),
+                        newEpoch,
+                        current.membership().ring().withEpoch(newEpoch),
                         null,
                         new TreeSet<>(),
                         new TreeMap<>());
-        return new ClusterMetadata(membership, known.addresses(), known.buckets());
+        return new ClusterMetadata(membership, current.addresses(), current.buckets());
     }
 
-    private void hear(long id, long epoch) {
+    private void receiveWrite(long id, long epoch) {
         PeerRequest<?> request =
                 new WriteRequest.Replicate(
                         id,
                         new Epoch(epoch),
                         KEY,
-                        new SharedRecord(ShardFixture.written(1), 3),
+                        new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3),
                         null,
                         TIMEOUT_MILLIS);
-        shard.take(ShardFixture.TWO, request);
-        stage.pass(100);
+        shard.receive(ShardFixture.N2, request);
+        fixture.advanceMillis(100);
     }
 
     private void assertStored(long id, long epoch) {
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.class))
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class))
                 .containsExactly(new PeerReply.Stored(id, new Epoch(epoch)));
     }
 
     @Test
-    void servesItsNeighbours() {
-        hear(1, OWN - 1);
-        hear(2, OWN);
-        hear(3, OWN + 1);
+    void servesRequestsFromSameAndAdjacentEpochs() {
+        receiveWrite(1, LOCAL_EPOCH - 1);
+        receiveWrite(2, LOCAL_EPOCH);
+        receiveWrite(3, LOCAL_EPOCH + 1);
 
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.Stored.class)).hasSize(3);
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.Stored.class)).hasSize(3);
     }
 
     @Test
-    void rejectsWhoIsTwoStepsBehindAndTellsItsOwnEpoch() {
-        hear(1, OWN - 2);
+    void rejectsRequestTwoEpochsBehindAndReportsLocalEpoch() {
+        receiveWrite(1, LOCAL_EPOCH - 2);
 
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.class))
-                .containsExactly(new PeerReply.Refused(1, new Epoch(OWN), Reason.OTHER_EPOCH));
-        assertThat(stage.diskOfOne().found(ShardTable.RECORDS)).isEmpty();
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class))
+                .containsExactly(
+                        new PeerReply.Refused(1, new Epoch(LOCAL_EPOCH), Reason.OTHER_EPOCH));
+        assertThat(fixture.diskOfN1().recoverableRows(ShardTable.RECORDS)).isEmpty();
     }
 
     @Test
-    void catchesUpBeforeItServesWhoIsTwoStepsAhead() {
-        hear(1, OWN + 2);
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.class)).isEmpty();
+    void requestTwoEpochsAheadWaitsUntilShardCatchesUp() {
+        receiveWrite(1, LOCAL_EPOCH + 2);
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class)).isEmpty();
 
-        shard.adopt(at(OWN + 2));
-        stage.pass(100);
+        shard.adopt(metadataAt(LOCAL_EPOCH + 2));
+        fixture.advanceMillis(100);
 
-        assertStored(1, OWN + 2);
+        assertStored(1, LOCAL_EPOCH + 2);
     }
 
     /** The sender goes elsewhere with what was rejected; with what was done it must not. */
     @Test
-    void answersADuplicateOfAForwardedWriteAsItDidTheFirstWhateverRingHoldsSince() {
-        shard.take(ShardFixture.TWO, write(1, OWN));
-        shard.take(ShardFixture.TWO, write(2, OWN - 2));
-        stage.pass(100);
-        shard.adopt(at(OWN + 2));
+    void duplicateForwardedWriteGetsOriginalReplyAfterRingChange() {
+        shard.receive(ShardFixture.N2, write(1, LOCAL_EPOCH));
+        shard.receive(ShardFixture.N2, write(2, LOCAL_EPOCH - 2));
+        fixture.advanceMillis(100);
+        shard.adopt(metadataAt(LOCAL_EPOCH + 2));
 
-        shard.take(ShardFixture.TWO, write(1, OWN));
-        shard.take(ShardFixture.TWO, write(2, OWN + 2));
-        stage.pass(100);
+        shard.receive(ShardFixture.N2, write(1, LOCAL_EPOCH));
+        shard.receive(ShardFixture.N2, write(2, LOCAL_EPOCH + 2));
+        fixture.advanceMillis(100);
 
-        List<PeerReply.Forwarded> done = stage.said(ShardFixture.ONE, PeerReply.Forwarded.class);
-        assertThat(done).hasSize(2);
-        assertThat(done.getFirst()).isEqualTo(done.getLast());
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.Refused.class))
+        List<PeerReply.ForwardReply> replies =
+                fixture.sentBy(ShardFixture.N1, PeerReply.ForwardReply.class);
+        assertThat(replies).hasSize(2);
+        assertThat(replies.getFirst()).isEqualTo(replies.getLast());
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.Refused.class))
                 .containsExactly(
-                        new PeerReply.Refused(2, new Epoch(OWN), Reason.OTHER_EPOCH),
-                        new PeerReply.Refused(2, new Epoch(OWN), Reason.OTHER_EPOCH));
+                        new PeerReply.Refused(2, new Epoch(LOCAL_EPOCH), Reason.OTHER_EPOCH),
+                        new PeerReply.Refused(2, new Epoch(LOCAL_EPOCH), Reason.OTHER_EPOCH));
     }
 
     private static PeerRequest<?> write(long id, long epoch) {
@@ -124,37 +126,39 @@ class EpochFilterTest {
                 null,
                 null,
                 KeyWrite.DELETE,
-                new QuorumSpec(3, ReplicaCount.Word.ONE, Quorum.Kind.SLOPPY),
+                new QuorumSpec(3, ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY),
                 TIMEOUT_MILLIS,
                 false);
     }
 
     @Test
-    void forgetsWhatHasWaitedForLongerThanAnybodyWaits() {
-        hear(1, OWN + 2);
-        stage.pass(EpochFilter.TIMEOUT_NANOS / 1_000_000 + 1);
+    void parkedRequestIsDroppedAfterTimeout() {
+        receiveWrite(1, LOCAL_EPOCH + 2);
+        fixture.advanceMillis(EpochFilter.TIMEOUT_NANOS / 1_000_000 + 1);
 
-        shard.adopt(at(OWN + 2));
-        stage.pass(100);
+        shard.adopt(metadataAt(LOCAL_EPOCH + 2));
+        fixture.advanceMillis(100);
 
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.class)).isEmpty();
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class)).isEmpty();
     }
 
     @Test
-    void letsABoundedNumberWait() {
-        for (int id = 1; id <= EpochFilter.MAX_WAITING; id++) {
-            shard.take(ShardFixture.TWO, read(id));
+    void rejectsRequestWhenTooManyAreParked() {
+        for (int id = 1; id <= EpochFilter.MAX_PARKED; id++) {
+            shard.receive(ShardFixture.N2, read(id));
         }
-        shard.take(ShardFixture.TWO, read(EpochFilter.MAX_WAITING + 1));
-        stage.pass(100);
+        shard.receive(ShardFixture.N2, read(EpochFilter.MAX_PARKED + 1));
+        fixture.advanceMillis(100);
 
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.class))
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class))
                 .containsExactly(
                         new PeerReply.Refused(
-                                EpochFilter.MAX_WAITING + 1, new Epoch(OWN), Reason.OVERLOADED));
+                                EpochFilter.MAX_PARKED + 1,
+                                new Epoch(LOCAL_EPOCH),
+                                Reason.OVERLOADED));
     }
 
     private static PeerRequest<?> read(int id) {
-        return new PeerRequest.Read(id, new Epoch(OWN + 2), KEY, 3, 1, false);
+        return new PeerRequest.Read(id, new Epoch(LOCAL_EPOCH + 2), KEY, 3, 1, false);
     }
 }

@@ -1,10 +1,10 @@
 package coterie.replication;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.RepairContext;
-import coterie.replication.repair.TreeRebuild;
+import coterie.replication.repair.TreeRebuilder;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
@@ -13,7 +13,7 @@ import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.Rings;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.SentMessages;
 import coterie.replication.transport.message.Message;
@@ -26,8 +26,8 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.storage.Merge;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
-import coterie.storage.SharedRecord;
 import coterie.storage.StorageEngine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.testkit.SimulatedDisk;
@@ -60,131 +60,134 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardFixture {
 
-    public static final NodeId ONE = new NodeId("n1");
-    public static final NodeId TWO = new NodeId("n2");
+    public static final NodeId N1 = new NodeId("n1");
+    public static final NodeId N2 = new NodeId("n2");
     public static final Epoch EPOCH = Epoch.FIRST;
 
     private static final long HOP_NANOS = VirtualTime.MILLI;
     private static final long SYNC_NANOS = 5 * VirtualTime.MILLI;
-    private static final long UNHURRIED = 1L << 40;
+    private static final long UNLIMITED_BUDGET = 1L << 40;
     private static final long HINT_BYTES = 1L << 26;
 
     private final Ring ring;
     private final NodeSettings settings;
-    private final long budgetBytes;
+    private final long budgetBytesPerSecond;
     private final VirtualTime time = new VirtualTime();
-    private final SentMessages spoken = new SentMessages();
+    private final SentMessages sentMessages = new SentMessages();
     private final List<Event> events = new ArrayList<>();
     private final SimulatedDisk[] disks = {new SimulatedDisk(), new SimulatedDisk()};
     private final @Nullable SimulatedShard[] shards = new SimulatedShard[2];
     private final List<FakeEnvironment> environments = new ArrayList<>();
-    private Distortion distortion = message -> message;
-    private Predicate<String> heard = _ -> true;
-    private long twoIsLateNanos;
-    private Actors one;
-    private Actors two;
+    private MessageRewriter n2Rewriter = message -> message;
+    private Predicate<String> isEngineCallAccepted = _ -> true;
+    private long n2DelayNanos;
+    private FixtureNode n1;
+    private FixtureNode n2;
 
     /** What a node says in place of a message: null for nothing. */
     @FunctionalInterface
-    public interface Distortion {
-        @Nullable Message of(Message message);
+    public interface MessageRewriter {
+        @Nullable Message rewrite(Message message);
     }
 
     /**
      * A node and the shard that a test plays with; the node has another one, which does nothing.
      */
-    public record Actors(Node node, Shard shard, StorageEngine engine) {
+    public record FixtureNode(Node node, Shard shard, StorageEngine engine) {
 
         public ShardContext context() {
             return shard.context();
         }
 
         /** That of comparisons which a test begins itself. */
-        public RepairContext repair() {
-            return new RepairContext(context(), completeness(), new TreeRebuild(context()));
+        public RepairContext newRepairContext() {
+            return new RepairContext(context(), dataLossTracker(), new TreeRebuilder(context()));
         }
 
-        public Completeness completeness() {
-            return new Completeness(context(), new DroppedHintRepair(context()));
+        public DataLossTracker dataLossTracker() {
+            return new DataLossTracker(context(), new DroppedHintRepair(context()));
         }
     }
 
     /** A cluster of so many nodes, n1 and n2 among them. */
-    public ShardFixture(int nodes, int partitions) {
-        this(nodes, partitions, UNHURRIED);
+    public ShardFixture(int nodeCount, int partitions) {
+        this(nodeCount, partitions, UNLIMITED_BUDGET);
     }
 
     /** The same, where a shard may spend so many bytes a second in the background. */
-    public ShardFixture(int nodes, int partitions, long budgetBytes) {
+    public ShardFixture(int nodeCount, int partitions, long budgetBytesPerSecond) {
         ring =
                 Ring.initial(
-                        IntStream.rangeClosed(1, nodes)
+                        IntStream.rangeClosed(1, nodeCount)
                                 .mapToObj(number -> Member.of(new NodeId("n" + number)))
                                 .toList(),
                         partitions);
         settings =
                 new NodeSettings(
-                        NodeSettings.DEFAULT.siblings(),
+                        NodeSettings.DEFAULT.siblingLimits(),
                         NodeSettings.DEFAULT.probeIntervalNanos(),
-                        NodeSettings.DEFAULT.requestsInFlight(),
+                        NodeSettings.DEFAULT.maxRequestsInFlight(),
                         HintSettings.DEFAULT,
                         new RepairSettings(false, 3_600_000, 1_000),
-                        budgetBytes);
-        this.budgetBytes = budgetBytes;
-        one = enter(ONE, 0);
-        two = enter(TWO, 1);
+                        budgetBytesPerSecond);
+        this.budgetBytesPerSecond = budgetBytesPerSecond;
+        n1 = createNode(N1, 0);
+        n2 = createNode(N2, 1);
     }
 
-    private Actors enter(NodeId self, int place) {
+    private FixtureNode createNode(NodeId self, int index) {
         FakeEnvironment environment =
                 new FakeEnvironment(
                         time,
-                        new SplittableRandom(place),
+                        new SplittableRandom(index),
                         (to, message) -> send(self, to, message));
         environments.add(environment);
         SimulatedShard shard =
-                environment.open(
-                        disks[place],
+                environment.openShard(
+                        disks[index],
                         ring.partitioner(),
-                        StorageSettings.defaults(1).withReserveBytes(0).withHintBytes(HINT_BYTES),
+                        StorageSettings.defaults(1)
+                                .withReserveBytes(0)
+                                .withMaxHintBytes(HINT_BYTES),
                         SYNC_NANOS,
-                        new SplittableRandom(place));
-        shards[place] = shard;
+                        new SplittableRandom(index));
+        shards[index] = shard;
         StorageEngine engine = shard.engine();
-        ShardParts parts =
-                new ShardParts(
+        ShardDependencies dependencies =
+                new ShardDependencies(
                         environment,
                         environment,
-                        place == 0 ? overheard(engine) : engine,
+                        index == 0 ? withCallFilter(engine) : engine,
                         events::add);
-        Node node = new Node(self, ClusterMetadata.initial(ring), settings, List.of(parts));
+        Node node = new Node(self, ClusterMetadata.initial(ring), settings, List.of(dependencies));
         ShardContext context =
                 new ShardContext(
                         node,
                         settings,
-                        parts,
-                        new Rings(node.agreed()),
-                        new BackgroundBudget(parts.environment(), budgetBytes, 1),
+                        dependencies,
+                        new Rings(node.metadata()),
+                        new BackgroundBudget(dependencies.environment(), budgetBytesPerSecond, 1),
                         0);
-        return new Actors(node, new Shard(parts, context, ring.partitioner().all(), 1), engine);
+        return new FixtureNode(
+                node, new Shard(dependencies, context, ring.partitioner().all(), 1), engine);
     }
 
     /** Passes on only those calls that are heard; to others the engine has too much to do. */
-    private StorageEngine overheard(StorageEngine engine) {
+    private StorageEngine withCallFilter(StorageEngine engine) {
         return (StorageEngine)
                 Proxy.newProxyInstance(
                         StorageEngine.class.getClassLoader(),
                         new Class<?>[] {StorageEngine.class},
                         (_, method, arguments) -> {
                             boolean isScan = method.getName().equals("scan");
-                            if (heard.test(
+                            if (isEngineCallAccepted.test(
                                     isScan
                                             ? arguments[0].getClass().getSimpleName()
                                             : method.getName())) {
                                 return method.invoke(engine, arguments);
                             }
-                            Consumer<?> asker = (Consumer<?>) arguments[arguments.length - 1];
-                            time.later(0, () -> asker.accept(null));
+                            Consumer<?> listener = (Consumer<?>) arguments[arguments.length - 1];
+                            time.schedule(0, () -> listener.accept(null));
                             return null;
                         });
     }
@@ -193,51 +196,51 @@ public final class ShardFixture {
         return ring;
     }
 
-    public Actors one() {
-        return one;
+    public FixtureNode n1() {
+        return n1;
     }
 
-    public Actors two() {
-        return two;
+    public FixtureNode n2() {
+        return n2;
     }
 
     /** What n1 compares with n2, of a partition of both. */
-    public CommonRecords common(PartitionId partition) {
-        List<NodeId> replicas = one.context().holders().now(partition);
-        return Objects.requireNonNull(CommonRecords.of(partition, replicas, ONE, TWO));
+    public CommonRecords commonRecords(PartitionId partition) {
+        List<NodeId> replicas = n1.context().placement().readReplicas(partition);
+        return Objects.requireNonNull(CommonRecords.of(partition, replicas, N1, N2));
     }
 
     /** Starts n1 again, on the disk that it has, as if its process had been killed. */
-    public void restartOne() {
+    public void restartN1() {
         Objects.requireNonNull(shards[0]).crash();
-        one = enter(ONE, 0);
+        n1 = createNode(N1, 0);
     }
 
-    public SimulatedDisk diskOfOne() {
+    public SimulatedDisk diskOfN1() {
         return disks[0];
     }
 
     /** From now on n2 says this in place of what it would say, or nothing where that is null. */
-    public void distort(Distortion lie) {
-        distortion = lie;
+    public void rewriteMessagesFromN2(MessageRewriter rewriter) {
+        n2Rewriter = rewriter;
     }
 
     /** From now on what n2 says takes so much longer. */
-    public void delayTwo(long millis) {
-        twoIsLateNanos = millis * VirtualTime.MILLI;
+    public void delayMessagesFromN2(long millis) {
+        n2DelayNanos = millis * VirtualTime.MILLI;
     }
 
     /**
      * From now on the engine of n1 has too much to do for the methods and kinds of scan for which
      * this is false.
      */
-    public void engineHears(Predicate<String> names) {
-        heard = names;
+    public void setEngineCallFilter(Predicate<String> filter) {
+        isEngineCallAccepted = filter;
     }
 
     /** Lets time pass. */
-    public void pass(long millis) {
-        time.pass(millis);
+    public void advanceMillis(long millis) {
+        time.advanceMillis(millis);
     }
 
     public long nowNanos() {
@@ -249,13 +252,13 @@ public final class ShardFixture {
     }
 
     /** What was said of a kind, in its order. */
-    public <M extends Message> List<M> said(NodeId from, Class<M> kind) {
-        return spoken.by(from, kind);
+    public <M extends Message> List<M> sentBy(NodeId from, Class<M> kind) {
+        return sentMessages.sentBy(from, kind);
     }
 
     /** What a node was told of a kind, in its order. */
-    public <M extends Message> List<M> saidTo(NodeId to, Class<M> kind) {
-        return spoken.to(to, kind);
+    public <M extends Message> List<M> sentTo(NodeId to, Class<M> kind) {
+        return sentMessages.sentTo(to, kind);
     }
 
     /** How often something happened. */
@@ -279,61 +282,62 @@ public final class ShardFixture {
     }
 
     /** A version that some third node wrote. */
-    public static Siblings written(long counter, Value value) {
+    public static Siblings siblingsWithCounter(long counter, Value value) {
         Dot dot = new Dot(new Actor(3, 1), counter);
         return Siblings.NONE.write(
-                CausalContext.EMPTY, new Sibling(dot, VirtualTime.WALL_MILLIS + counter, value));
+                CausalContext.EMPTY,
+                new Sibling(dot, VirtualTime.START_WALL_MILLIS + counter, value));
     }
 
-    public static Siblings written(long counter) {
-        return written(counter, new Content("text/plain", new byte[8]));
+    public static Siblings siblingsWithCounter(long counter) {
+        return siblingsWithCounter(counter, new Content("text/plain", new byte[8]));
     }
 
     /** Stores a record of three copies. */
-    public void store(Actors at, Key key, Siblings siblings) {
-        at.engine().update(key, new Merge(new SharedRecord(siblings, 3), false), _ -> {});
-        pass(20);
+    public void store(FixtureNode node, Key key, Siblings siblings) {
+        node.engine().update(key, new Merge(new ReplicatedRecord(siblings, 3), false), _ -> {});
+        advanceMillis(20);
     }
 
     /** Stores a lot of them, each with a version of its own. */
-    public void storeAll(Actors at, List<Key> keys) {
+    public void storeAll(FixtureNode node, List<Key> keys) {
         for (int i = 0; i < keys.size(); i++) {
-            at.engine()
+            node.engine()
                     .update(
                             keys.get(i),
-                            new Merge(new SharedRecord(written(i + 1), 3), false),
+                            new Merge(new ReplicatedRecord(siblingsWithCounter(i + 1), 3), false),
                             _ -> {});
         }
-        pass(200);
+        advanceMillis(200);
     }
 
-    private Actors actors(NodeId node) {
-        return node.equals(ONE) ? one : two;
+    private FixtureNode nodeOf(NodeId node) {
+        return node.equals(N1) ? n1 : n2;
     }
 
     /** Sets whether the queues for all peers are full. */
-    public void congest(boolean isSo) {
-        environments.forEach(environment -> environment.congest(isSo));
+    public void setCongested(boolean isCongested) {
+        environments.forEach(environment -> environment.setCongested(isCongested));
     }
 
     private void send(NodeId self, NodeId to, Message message) {
-        Message said = self.equals(TWO) ? distortion.of(message) : message;
-        if (said == null) {
+        Message outgoing = self.equals(N2) ? n2Rewriter.rewrite(message) : message;
+        if (outgoing == null) {
             return;
         }
-        spoken.add(self, to, said);
-        boolean onStage = to.equals(ONE) || to.equals(TWO);
-        long late = self.equals(TWO) ? twoIsLateNanos : 0;
-        if (onStage) {
-            time.later(HOP_NANOS + late, () -> arrive(self, to, said));
+        sentMessages.add(self, to, outgoing);
+        boolean isSimulated = to.equals(N1) || to.equals(N2);
+        long extraDelayNanos = self.equals(N2) ? n2DelayNanos : 0;
+        if (isSimulated) {
+            time.schedule(HOP_NANOS + extraDelayNanos, () -> deliver(self, to, outgoing));
         }
     }
 
-    private void arrive(NodeId from, NodeId to, Message message) {
+    private void deliver(NodeId from, NodeId to, Message message) {
         switch (message) {
-            case PeerRequest<?> request -> actors(to).shard().serve(from, request);
-            case PeerReply reply -> actors(to).shard().take(from, reply);
-            default -> actors(to).node().peerListener().received(from, message);
+            case PeerRequest<?> request -> nodeOf(to).shard().serve(from, request);
+            case PeerReply reply -> nodeOf(to).shard().receive(from, reply);
+            default -> nodeOf(to).node().peerListener().onMessage(from, message);
         }
     }
 }

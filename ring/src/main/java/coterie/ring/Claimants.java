@@ -19,34 +19,36 @@ final class Claimants {
     private final int zoneCount;
 
     private Claimants(List<Member> members) {
-        TreeMap<String, Integer> zoneNumbers = new TreeMap<>();
-        members.forEach(member -> zoneNumbers.put(member.zone(), 0));
-        zoneNumbers.replaceAll((zone, _) -> zoneNumbers.headMap(zone).size());
+        TreeMap<String, Integer> zoneIndexes = new TreeMap<>();
+        members.forEach(member -> zoneIndexes.put(member.zone(), 0));
+        zoneIndexes.replaceAll((zone, _) -> zoneIndexes.headMap(zone).size());
         this.ids = members.stream().map(Member::id).toList();
         this.zones =
-                members.stream().mapToInt(m -> zoneNumbers.getOrDefault(m.zone(), 0)).toArray();
+                members.stream()
+                        .mapToInt(member -> zoneIndexes.getOrDefault(member.zone(), 0))
+                        .toArray();
         this.weights = members.stream().mapToInt(Member::weight).toArray();
-        this.zoneCount = zoneNumbers.size();
+        this.zoneCount = zoneIndexes.size();
     }
 
     /**
      * @throws IllegalArgumentException where no member has a weight above 0, or two have the same
      *     id
      */
-    static Claimants among(Collection<Member> members) {
-        List<Member> claiming = new ArrayList<>();
+    static Claimants from(Collection<Member> members) {
+        List<Member> claimingMembers = new ArrayList<>();
         for (Member member : members.stream().sorted().toList()) {
-            if (!claiming.isEmpty() && claiming.getLast().id().equals(member.id())) {
+            if (!claimingMembers.isEmpty() && claimingMembers.getLast().id().equals(member.id())) {
                 throw new IllegalArgumentException("member " + member.id() + " is given twice");
             }
-            claiming.add(member);
+            claimingMembers.add(member);
         }
-        claiming.removeIf(member -> !member.claims());
-        if (claiming.isEmpty()) {
+        claimingMembers.removeIf(member -> !member.canOwnPartitions());
+        if (claimingMembers.isEmpty()) {
             throw new IllegalArgumentException(
                     "a ring needs at least one member with a weight above 0");
         }
-        return new Claimants(claiming);
+        return new Claimants(claimingMembers);
     }
 
     int count() {
@@ -70,25 +72,25 @@ final class Claimants {
     }
 
     /**
-     * The numbers of these ids, in the same order; {@link Placement#NOBODY} for one that is no
+     * The numbers of these ids, in the same order; {@link Placement#NO_OWNER} for one that is no
      * claimant's.
      */
-    int[] numbers(List<NodeId> nodes) {
+    int[] indexesOf(List<NodeId> nodes) {
         return nodes.stream()
-                .mapToInt(id -> Math.max(Collections.binarySearch(ids, id), Placement.NOBODY))
+                .mapToInt(id -> Math.max(Collections.binarySearch(ids, id), Placement.NO_OWNER))
                 .toArray();
     }
 
     /** The ids of these numbers, in the same order. */
-    List<NodeId> ids(int[] numbers) {
-        return Arrays.stream(numbers).mapToObj(ids::get).toList();
+    List<NodeId> ids(int[] indexes) {
+        return Arrays.stream(indexes).mapToObj(ids::get).toList();
     }
 
     /** The sum over the claimants of each zone, by zone. */
-    int[] zoneTotals(int[] byClaimant) {
+    int[] zoneTotals(int[] valuesByClaimant) {
         int[] totals = new int[zoneCount];
-        for (int i = 0; i < byClaimant.length; i++) {
-            totals[zones[i]] += byClaimant[i];
+        for (int i = 0; i < valuesByClaimant.length; i++) {
+            totals[zones[i]] += valuesByClaimant[i];
         }
         return totals;
     }

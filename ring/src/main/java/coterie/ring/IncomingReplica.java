@@ -13,40 +13,43 @@ import java.util.List;
  *
  * @param partition the replica's partition
  * @param node the node that acquires the replica
- * @param place the node's position in the new list, from 0
- * @param formerPlace its position in the old list, or {@link #PLACES} if it was not among that many
+ * @param position the node's position in the new list, from 0
+ * @param previousPosition its position in the old list, or {@link #MAX_REPLICAS} if it was not
+ *     among that many
  */
-public record IncomingReplica(PartitionId partition, NodeId node, int place, int formerPlace) {
+public record IncomingReplica(
+        PartitionId partition, NodeId node, int position, int previousPosition) {
 
     /** How many places of a preference list may hold records: the greatest N. */
-    public static final int PLACES = PreferenceLists.MAX_KEPT_N;
+    public static final int MAX_REPLICAS = PreferenceLists.MAX_CACHED_N;
 
     /**
      * @throws IllegalArgumentException where the node does not come to the front
      */
     public IncomingReplica {
-        if (place < 0 || place >= formerPlace || formerPlace > PLACES) {
+        if (position < 0 || position >= previousPosition || previousPosition > MAX_REPLICAS) {
             throw new IllegalArgumentException(
-                    node + " does not arrive from place " + formerPlace + " at " + place);
+                    node + " does not arrive from place " + previousPosition + " at " + position);
         }
     }
 
     /** The replicas to be made, by partition and place. */
     public static List<IncomingReplica> between(Ring before, Ring after) {
-        List<IncomingReplica> arrivals = new ArrayList<>();
+        List<IncomingReplica> incoming = new ArrayList<>();
         for (PartitionId partition : before.partitioner().all()) {
-            List<NodeId> old = places(before, partition);
-            List<NodeId> next = places(after, partition);
-            for (int place = 0; place < next.size(); place++) {
-                int former = old.indexOf(next.get(place));
-                int formerPlace = former < 0 ? PLACES : former;
-                if (place < formerPlace) {
-                    arrivals.add(
-                            new IncomingReplica(partition, next.get(place), place, formerPlace));
+            List<NodeId> oldNodes = replicaNodes(before, partition);
+            List<NodeId> newNodes = replicaNodes(after, partition);
+            for (int position = 0; position < newNodes.size(); position++) {
+                int oldIndex = oldNodes.indexOf(newNodes.get(position));
+                int previousPosition = oldIndex < 0 ? MAX_REPLICAS : oldIndex;
+                if (position < previousPosition) {
+                    incoming.add(
+                            new IncomingReplica(
+                                    partition, newNodes.get(position), position, previousPosition));
                 }
             }
         }
-        return List.copyOf(arrivals);
+        return List.copyOf(incoming);
     }
 
     /**
@@ -55,19 +58,19 @@ public record IncomingReplica(PartitionId partition, NodeId node, int place, int
      * @param before the ring of then
      */
     public List<NodeId> sources(Ring before) {
-        List<NodeId> old = places(before, partition);
-        return old.subList(0, Math.min(old.size(), formerPlace));
+        List<NodeId> oldNodes = replicaNodes(before, partition);
+        return oldNodes.subList(0, Math.min(oldNodes.size(), previousPosition));
     }
 
     /**
      * How many copies a record must have at least, for this node to be one of its replicas to be,
      * and the one at that place of the list before to be one of its replicas until now.
      */
-    public int commonCopies(int placeOfSource) {
-        return Math.max(place, placeOfSource) + 1;
+    public int minSharedReplicaCount(int sourcePosition) {
+        return Math.max(position, sourcePosition) + 1;
     }
 
-    static List<NodeId> places(Ring ring, PartitionId partition) {
-        return ring.preferenceList(partition, PLACES).primaries();
+    static List<NodeId> replicaNodes(Ring ring, PartitionId partition) {
+        return ring.preferenceList(partition, MAX_REPLICAS).primaries();
     }
 }

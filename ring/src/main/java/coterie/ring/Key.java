@@ -18,10 +18,10 @@ public final class Key implements Comparable<Key> {
     public static final int MAX_BUCKET_LENGTH = 64;
 
     /** Begins the names of the store's own buckets, which no client can name. */
-    public static final char OWN_BUCKET = '~';
+    public static final char INTERNAL_BUCKET_PREFIX = '~';
 
     /** Ends the name of a bucket whose keys are placed by collection. */
-    public static final String COLLECTIONS = "@";
+    public static final String COLLECTIONS_SUFFIX = "@";
 
     /** The rule for bucket names, for error messages. */
     public static final String BUCKET_RULE =
@@ -32,29 +32,29 @@ public final class Key implements Comparable<Key> {
     private final String bucket;
     private final byte[] bytes;
     private final long hash;
-    private final long wholeHash;
+    private final long fullKeyHash;
 
     private Key(String bucket, byte[] bytes) {
         this.bucket = bucket;
         this.bytes = bytes;
         byte[] ascii = bucket.getBytes(StandardCharsets.US_ASCII);
         int end = collectionEnd(bucket, bytes);
-        this.wholeHash = KeyHash.of(ascii, bytes);
-        this.hash = end < 0 ? wholeHash : KeyHash.of(ascii, Arrays.copyOf(bytes, end));
+        this.fullKeyHash = KeyHash.of(ascii, bytes);
+        this.hash = end < 0 ? fullKeyHash : KeyHash.of(ascii, Arrays.copyOf(bytes, end));
     }
 
     /**
      * A key of a bucket.
      *
-     * @param bucket a {@linkplain #isBucket client's bucket} or {@linkplain #isOwnBucket one of the
-     *     store's own}
+     * @param bucket a {@linkplain #isClientBucket client's bucket} or {@linkplain #isInternalBucket
+     *     one of the store's own}
      * @param key 1 to {@value #MAX_KEY_BYTES} bytes of any value; handed over, not copied: the
      *     caller must not write to the array afterwards
      * @throws IllegalArgumentException naming the offender and the rule, where one of them breaks
      *     it
      */
     public static Key of(String bucket, byte[] key) {
-        if (!isBucket(bucket) && !isOwnBucket(bucket)) {
+        if (!isClientBucket(bucket) && !isInternalBucket(bucket)) {
             throw new IllegalArgumentException("bucket '" + bucket + "' is not " + BUCKET_RULE);
         }
         if (key.length < 1 || key.length > MAX_KEY_BYTES) {
@@ -65,18 +65,18 @@ public final class Key implements Comparable<Key> {
     }
 
     /** Whether a client can use this bucket name: see {@link #BUCKET_RULE}. */
-    public static boolean isBucket(String text) {
+    public static boolean isClientBucket(String text) {
         return text.length() <= MAX_BUCKET_LENGTH
-                && isName(hasCollections(text) ? text.substring(0, text.length() - 1) : text);
+                && isValidName(hasCollections(text) ? text.substring(0, text.length() - 1) : text);
     }
 
     /** Whether only the part of a key before its first {@code /} places it in this bucket. */
     public static boolean hasCollections(String bucket) {
-        return bucket.endsWith(COLLECTIONS);
+        return bucket.endsWith(COLLECTIONS_SUFFIX);
     }
 
     /** Whether all keys with this prefix are in one collection, and so have the prefix's hash. */
-    public static boolean namesCollection(String bucket, byte[] prefix) {
+    public static boolean isWithinOneCollection(String bucket, byte[] prefix) {
         return prefix.length <= MAX_KEY_BYTES && collectionEnd(bucket, prefix) >= 0;
     }
 
@@ -92,12 +92,12 @@ public final class Key implements Comparable<Key> {
     }
 
     /** Whether the text is 1 to {@value #MAX_BUCKET_LENGTH} of {@code A-Za-z0-9._-}. */
-    public static boolean isName(String text) {
+    public static boolean isValidName(String text) {
         if (text.isEmpty() || text.length() > MAX_BUCKET_LENGTH) {
             return false;
         }
         for (int i = 0; i < text.length(); i++) {
-            if (!isPlain(text.charAt(i))) {
+            if (!isNameCharacter(text.charAt(i))) {
                 return false;
             }
         }
@@ -105,13 +105,13 @@ public final class Key implements Comparable<Key> {
     }
 
     /** Whether this names one of the store's own buckets. */
-    public static boolean isOwnBucket(String text) {
+    public static boolean isInternalBucket(String text) {
         return text.length() <= MAX_BUCKET_LENGTH
-                && text.indexOf(OWN_BUCKET) == 0
-                && isBucket(text.substring(1));
+                && text.indexOf(INTERNAL_BUCKET_PREFIX) == 0
+                && isClientBucket(text.substring(1));
     }
 
-    private static boolean isPlain(int c) {
+    private static boolean isNameCharacter(int c) {
         return (c >= 'a' && c <= 'z')
                 || (c >= 'A' && c <= 'Z')
                 || (c >= '0' && c <= '9')
@@ -136,21 +136,21 @@ public final class Key implements Comparable<Key> {
     }
 
     /** The {@link KeyHash} of the whole key, which tells the keys of a collection apart. */
-    public long wholeHash() {
-        return wholeHash;
+    public long fullKeyHash() {
+        return fullKeyHash;
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Key that
-                && wholeHash == that.wholeHash
+                && fullKeyHash == that.fullKeyHash
                 && bucket.equals(that.bucket)
                 && Arrays.equals(bytes, that.bytes);
     }
 
     @Override
     public int hashCode() {
-        return Long.hashCode(wholeHash);
+        return Long.hashCode(fullKeyHash);
     }
 
     /** Orders by bucket, then by the key's bytes, unsigned: the order of listings. */
@@ -169,7 +169,7 @@ public final class Key implements Comparable<Key> {
         StringBuilder text =
                 new StringBuilder(bucket.length() + 1 + bytes.length).append(bucket).append('/');
         for (byte b : bytes) {
-            if (isPlain(b)) {
+            if (isNameCharacter(b)) {
                 text.append((char) b);
             } else {
                 text.append(String.format(Locale.ROOT, "%%%02X", b));

@@ -42,23 +42,23 @@ public final class KeyHash {
     }
 
     /**
-     * XXH64 with seed 0 of {@code head}, so many zero bytes, and {@code tail}, read where they lie:
-     * to join them first would allocate on every request.
+     * XXH64 with seed 0 of {@code prefix}, so many zero bytes, and {@code suffix}, read where they
+     * lie: to join them first would allocate on every request.
      */
-    static long xxh64(byte[] head, int zeros, byte[] tail) {
-        int length = head.length + zeros + tail.length;
-        int at = 0;
+    static long xxh64(byte[] prefix, int zeroCount, byte[] suffix) {
+        int length = prefix.length + zeroCount + suffix.length;
+        int offset = 0;
         long hash = PRIME_5;
         if (length >= STRIPE_BYTES) {
             long lane1 = LANE_1_SEED;
             long lane2 = PRIME_2;
             long lane3 = 0;
             long lane4 = -PRIME_1;
-            for (; at <= length - STRIPE_BYTES; at += STRIPE_BYTES) {
-                lane1 = round(lane1, longAt(head, zeros, tail, at));
-                lane2 = round(lane2, longAt(head, zeros, tail, at + 8));
-                lane3 = round(lane3, longAt(head, zeros, tail, at + 16));
-                lane4 = round(lane4, longAt(head, zeros, tail, at + 24));
+            for (; offset <= length - STRIPE_BYTES; offset += STRIPE_BYTES) {
+                lane1 = round(lane1, longAt(prefix, zeroCount, suffix, offset));
+                lane2 = round(lane2, longAt(prefix, zeroCount, suffix, offset + 8));
+                lane3 = round(lane3, longAt(prefix, zeroCount, suffix, offset + 16));
+                lane4 = round(lane4, longAt(prefix, zeroCount, suffix, offset + 24));
             }
             hash =
                     Long.rotateLeft(lane1, 1)
@@ -71,17 +71,17 @@ public final class KeyHash {
             hash = merge(hash, lane4);
         }
         hash += length;
-        for (; at <= length - 8; at += 8) {
-            hash ^= round(0, longAt(head, zeros, tail, at));
+        for (; offset <= length - 8; offset += 8) {
+            hash ^= round(0, longAt(prefix, zeroCount, suffix, offset));
             hash = Long.rotateLeft(hash, 27) * PRIME_1 + PRIME_4;
         }
-        if (at <= length - 4) {
-            hash ^= bytesAt(head, zeros, tail, at, 4) * PRIME_1;
+        if (offset <= length - 4) {
+            hash ^= bytesAt(prefix, zeroCount, suffix, offset, 4) * PRIME_1;
             hash = Long.rotateLeft(hash, 23) * PRIME_2 + PRIME_3;
-            at += 4;
+            offset += 4;
         }
-        for (; at < length; at++) {
-            hash ^= bytesAt(head, zeros, tail, at, 1) * PRIME_5;
+        for (; offset < length; offset++) {
+            hash ^= bytesAt(prefix, zeroCount, suffix, offset, 1) * PRIME_5;
             hash = Long.rotateLeft(hash, 11) * PRIME_1;
         }
         return avalanche(hash);
@@ -103,26 +103,27 @@ public final class KeyHash {
     }
 
     /** Eight bytes of the joined input, the first the least significant. */
-    private static long longAt(byte[] head, int zeros, byte[] tail, int at) {
-        int inTail = at - head.length - zeros;
-        return inTail >= 0
-                ? (long) LONG.get(tail, inTail)
-                : bytesAt(head, zeros, tail, at, Long.BYTES);
+    private static long longAt(byte[] prefix, int zeroCount, byte[] suffix, int offset) {
+        int suffixOffset = offset - prefix.length - zeroCount;
+        return suffixOffset >= 0
+                ? (long) LONG.get(suffix, suffixOffset)
+                : bytesAt(prefix, zeroCount, suffix, offset, Long.BYTES);
     }
 
-    private static long bytesAt(byte[] head, int zeros, byte[] tail, int at, int count) {
+    private static long bytesAt(
+            byte[] prefix, int zeroCount, byte[] suffix, int offset, int count) {
         long value = 0;
         for (int i = 0; i < count; i++) {
-            value |= (byteAt(head, zeros, tail, at + i) & 0xFFL) << (Byte.SIZE * i);
+            value |= (byteAt(prefix, zeroCount, suffix, offset + i) & 0xFFL) << (Byte.SIZE * i);
         }
         return value;
     }
 
-    private static byte byteAt(byte[] head, int zeros, byte[] tail, int at) {
-        if (at < head.length) {
-            return head[at];
+    private static byte byteAt(byte[] prefix, int zeroCount, byte[] suffix, int offset) {
+        if (offset < prefix.length) {
+            return prefix[offset];
         }
-        int inTail = at - head.length - zeros;
-        return inTail < 0 ? 0 : tail[inTail];
+        int suffixOffset = offset - prefix.length - zeroCount;
+        return suffixOffset < 0 ? 0 : suffix[suffixOffset];
     }
 }

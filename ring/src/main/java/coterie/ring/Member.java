@@ -47,7 +47,7 @@ public record Member(NodeId id, String zone, int weight) implements Comparable<M
     }
 
     /** Whether this member takes part of the partitions, that is, whether it is no standby. */
-    public boolean claims() {
+    public boolean canOwnPartitions() {
         return weight > 0;
     }
 

@@ -25,21 +25,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch the version number, which every change increments
  * @param ring the settled ring, which is the old ring during a change
- * @param undertaking the change in progress, or null
- * @param former the ids of all former members, which are never reused
- * @param dropping the members that must drop partitions after a finished or cancelled change, each
- *     with the epoch of that event; no tombstone is purged until they have done so
+ * @param pendingChange the change in progress, or null
+ * @param formerMembers the ids of all former members, which are never reused
+ * @param pendingDrops the members that must drop partitions after a finished or cancelled change,
+ *     each with the epoch of that event; no tombstone is purged until they have done so
  */
 public record Membership(
         Epoch epoch,
         Ring ring,
-        @Nullable PendingRingChange undertaking,
-        SortedSet<NodeId> former,
-        SortedMap<NodeId, Epoch> dropping) {
+        @Nullable PendingRingChange pendingChange,
+        SortedSet<NodeId> formerMembers,
+        SortedMap<NodeId, Epoch> pendingDrops) {
 
     public Membership {
-        former = Collections.unmodifiableSortedSet(new TreeSet<>(former));
-        dropping = Collections.unmodifiableSortedMap(new TreeMap<>(dropping));
+        formerMembers = Collections.unmodifiableSortedSet(new TreeSet<>(formerMembers));
+        pendingDrops = Collections.unmodifiableSortedMap(new TreeMap<>(pendingDrops));
     }
 
     /** Of a cluster that begins with this ring. */
@@ -50,15 +50,15 @@ public record Membership(
 
     /** What requests go by at this epoch. */
     public Topology topology() {
-        PendingRingChange change = undertaking;
+        PendingRingChange change = pendingChange;
         if (change == null) {
-            return Topology.settled(ring.at(epoch));
+            return Topology.singleRing(ring.withEpoch(epoch));
         }
-        Ring old = ring.at(epoch);
-        Ring next = change.next().at(epoch);
+        Ring oldRing = ring.withEpoch(epoch);
+        Ring newRing = change.targetRing().withEpoch(epoch);
         return switch (change.step()) {
-            case BEGIN -> new Topology(old, next);
-            case SWITCH -> new Topology(next, old);
+            case BEGIN -> new Topology(oldRing, newRing);
+            case SWITCH -> new Topology(newRing, oldRing);
         };
     }
 
@@ -66,20 +66,22 @@ public record Membership(
     public SortedMap<NodeId, MemberState> states() {
         SortedMap<NodeId, MemberState> states = new TreeMap<>();
         for (Member member : ring.members()) {
-            states.put(member.id(), member.claims() ? MemberState.ACTIVE : MemberState.STANDBY);
+            states.put(
+                    member.id(),
+                    member.canOwnPartitions() ? MemberState.ACTIVE : MemberState.STANDBY);
         }
-        PendingRingChange change = undertaking;
+        PendingRingChange change = pendingChange;
         if (change != null) {
-            for (Member member : change.next().members()) {
-                if (member.claims() && states.get(member.id()) != MemberState.ACTIVE) {
+            for (Member member : change.targetRing().members()) {
+                if (member.canOwnPartitions() && states.get(member.id()) != MemberState.ACTIVE) {
                     states.put(member.id(), MemberState.JOINING);
                 } else {
                     states.putIfAbsent(member.id(), MemberState.STANDBY);
                 }
             }
-            for (NodeId departing : change.change().departing()) {
-                boolean givenUp = change.change().givesUpDeparting();
-                states.put(departing, givenUp ? MemberState.REMOVED : MemberState.LEAVING);
+            for (NodeId departing : change.change().departingMembers()) {
+                boolean isDead = change.change().treatsDepartingAsDead();
+                states.put(departing, isDead ? MemberState.REMOVED : MemberState.LEAVING);
             }
         }
         return states;
@@ -87,14 +89,16 @@ public record Membership(
 
     /** The member as it is, or as it is to be where it joins. */
     public @Nullable Member member(NodeId id) {
-        Member settled = ring.member(id).orElse(null);
-        PendingRingChange change = undertaking;
-        return settled != null || change == null ? settled : change.next().member(id).orElse(null);
+        Member currentMember = ring.member(id).orElse(null);
+        PendingRingChange change = pendingChange;
+        return currentMember != null || change == null
+                ? currentMember
+                : change.targetRing().member(id).orElse(null);
     }
 
     /** Who is a member by the change in progress alone, and goes if that is cancelled; or null. */
-    public @Nullable NodeId newcomer() {
-        NodeId subject = undertaking == null ? null : undertaking.change().subject();
+    public @Nullable NodeId joiningNode() {
+        NodeId subject = pendingChange == null ? null : pendingChange.change().subject();
         return subject == null || ring.member(subject).isPresent() ? null : subject;
     }
 
@@ -109,17 +113,18 @@ public record Membership(
         if (rejected != null) {
             return rejected;
         }
-        Ring next = change.appliedTo(ring);
-        PendingRingChange begun = new PendingRingChange(change, Step.BEGIN, false, next);
+        Ring newRing = change.appliedTo(ring);
+        PendingRingChange startedChange = new PendingRingChange(change, Step.BEGIN, false, newRing);
         return new Accepted(
-                next.hasListsOf(ring) && !handsOver(change)
-                        ? new Membership(epoch, ring, begun, former, dropping).settled()
-                        : with(begun));
+                newRing.hasSamePreferenceLists(ring) && !hasLiveDepartingMember(change)
+                        ? new Membership(epoch, ring, startedChange, formerMembers, pendingDrops)
+                                .completeChange()
+                        : withPendingChange(startedChange));
     }
 
     /** Whether a living member goes. It may keep hints though it holds no partition. */
-    private static boolean handsOver(RingChange change) {
-        return !change.departing().isEmpty() && !change.givesUpDeparting();
+    private static boolean hasLiveDepartingMember(RingChange change) {
+        return !change.departingMembers().isEmpty() && !change.treatsDepartingAsDead();
     }
 
     /**
@@ -127,20 +132,20 @@ public record Membership(
      *
      * @throws IllegalStateException where none is in progress
      */
-    public Membership advanced() {
-        PendingRingChange change = required();
+    public Membership advance() {
+        PendingRingChange change = requirePendingChange();
         if (change.isCancelled()) {
-            return abandoned();
+            return rollBackChange();
         }
         return switch (change.step()) {
-            case BEGIN -> with(change.at(Step.SWITCH));
-            case SWITCH -> settled();
+            case BEGIN -> withPendingChange(change.withStep(Step.SWITCH));
+            case SWITCH -> completeChange();
         };
     }
 
     /** What comes of the wish to undo the change in progress. */
     public RingChangeResult cancel() {
-        PendingRingChange change = undertaking;
+        PendingRingChange change = pendingChange;
         if (change == null) {
             return new Rejected(Reason.CONFLICT, "no ring change is in progress");
         }
@@ -149,64 +154,68 @@ public record Membership(
         }
         return new Accepted(
                 switch (change.step()) {
-                    case BEGIN -> abandoned();
-                    case SWITCH -> with(change.backTo(Step.BEGIN));
+                    case BEGIN -> rollBackChange();
+                    case SWITCH -> withPendingChange(change.rolledBackTo(Step.BEGIN));
                 });
     }
 
     /** The node has dropped what it had to drop since the epoch. */
-    public Membership dropped(NodeId node, Epoch since) {
-        if (!since.equals(dropping.get(node))) {
+    public Membership withDropCompleted(NodeId node, Epoch dropEpoch) {
+        if (!dropEpoch.equals(pendingDrops.get(node))) {
             return this;
         }
-        TreeMap<NodeId, Epoch> left = new TreeMap<>(dropping);
-        left.remove(node);
-        return new Membership(epoch, ring, undertaking, former, left);
+        TreeMap<NodeId, Epoch> remainingDrops = new TreeMap<>(pendingDrops);
+        remainingDrops.remove(node);
+        return new Membership(epoch, ring, pendingChange, formerMembers, remainingDrops);
     }
 
     /**
      * The same from an epoch on that lies ahead; what is in progress begins its step again there.
      *
-     * @param ahead the present epoch or an earlier one stands for the next
+     * @param targetEpoch the present epoch or an earlier one stands for the next
      */
-    public Membership goingOnAt(Epoch ahead) {
-        Epoch at = epoch.compareTo(ahead) < 0 ? ahead : epoch.next();
-        return new Membership(at, ring, undertaking, former, dropping);
+    public Membership skipToEpoch(Epoch targetEpoch) {
+        Epoch newEpoch = epoch.compareTo(targetEpoch) < 0 ? targetEpoch : epoch.next();
+        return new Membership(newEpoch, ring, pendingChange, formerMembers, pendingDrops);
     }
 
-    private PendingRingChange required() {
-        PendingRingChange change = undertaking;
+    private PendingRingChange requirePendingChange() {
+        PendingRingChange change = pendingChange;
         if (change == null) {
             throw new IllegalStateException("no ring change is in progress at epoch " + epoch);
         }
         return change;
     }
 
-    private Membership with(PendingRingChange change) {
-        return new Membership(epoch.next(), ring, change, former, dropping);
+    private Membership withPendingChange(PendingRingChange change) {
+        return new Membership(epoch.next(), ring, change, formerMembers, pendingDrops);
     }
 
     /** The change is finished: the new ring is settled, and whoever went is gone. */
-    private Membership settled() {
-        PendingRingChange change = required();
-        return ended(change.next(), change.change().departing(), ring);
+    private Membership completeChange() {
+        PendingRingChange change = requirePendingChange();
+        return endChange(change.targetRing(), change.change().departingMembers(), ring);
     }
 
     /** The change is undone: the old ring is settled, and whoever was to join is gone. */
-    private Membership abandoned() {
-        NodeId newcomer = newcomer();
-        return ended(ring, newcomer == null ? List.of() : List.of(newcomer), required().next());
+    private Membership rollBackChange() {
+        NodeId joiningNode = joiningNode();
+        return endChange(
+                ring,
+                joiningNode == null ? List.of() : List.of(joiningNode),
+                requirePendingChange().targetRing());
     }
 
-    private Membership ended(Ring settled, List<NodeId> gone, Ring given) {
-        Epoch at = epoch.next();
-        TreeSet<NodeId> goneEver = new TreeSet<>(former);
-        TreeMap<NodeId, Epoch> toDrop = new TreeMap<>(dropping);
-        for (NodeId node : OutgoingReplica.nodes(given, settled)) {
-            toDrop.put(node, at);
+    private Membership endChange(Ring finalRing, List<NodeId> departedMembers, Ring discardedRing) {
+        Epoch newEpoch = epoch.next();
+        TreeSet<NodeId> newFormerMembers = new TreeSet<>(formerMembers);
+        TreeMap<NodeId, Epoch> newPendingDrops = new TreeMap<>(pendingDrops);
+        for (NodeId node : OutgoingReplica.nodes(discardedRing, finalRing)) {
+            newPendingDrops.put(node, newEpoch);
         }
-        goneEver.addAll(gone);
-        toDrop.keySet().removeAll(goneEver);
-        return new Membership(at, settled.at(at), null, goneEver, toDrop);
+        newFormerMembers.addAll(departedMembers);
+        newPendingDrops.keySet().removeAll(newFormerMembers);
+        return new Membership(
+                newEpoch, finalRing.withEpoch(newEpoch), null, newFormerMembers, newPendingDrops);
     }
 }

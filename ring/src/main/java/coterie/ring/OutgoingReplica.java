@@ -10,29 +10,33 @@ import java.util.TreeSet;
  *
  * @param partition the replica's partition
  * @param node the node that drops the replica
- * @param place the node's position in the new preference list, or {@link IncomingReplica#PLACES} if
- *     it is not among that many
- * @param formerPlace its position in the old list
+ * @param position the node's position in the new preference list, or {@link
+ *     IncomingReplica#MAX_REPLICAS} if it is not among that many
+ * @param previousPosition its position in the old list
  */
-public record OutgoingReplica(PartitionId partition, NodeId node, int place, int formerPlace) {
+public record OutgoingReplica(
+        PartitionId partition, NodeId node, int position, int previousPosition) {
 
     /** The replicas to be dropped, by partition and former place. */
     public static List<OutgoingReplica> between(Ring before, Ring after) {
-        List<OutgoingReplica> departures = new ArrayList<>();
-        for (IncomingReplica back :
+        List<OutgoingReplica> outgoing = new ArrayList<>();
+        for (IncomingReplica reversed :
                 IncomingReplica.between(/* before= */ after, /* after= */ before)) {
-            departures.add(
+            outgoing.add(
                     new OutgoingReplica(
-                            back.partition(), back.node(), back.formerPlace(), back.place()));
+                            reversed.partition(),
+                            reversed.node(),
+                            reversed.previousPosition(),
+                            reversed.position()));
         }
-        return List.copyOf(departures);
+        return List.copyOf(outgoing);
     }
 
     /** Who has something to drop. */
     static SortedSet<NodeId> nodes(Ring before, Ring after) {
         SortedSet<NodeId> nodes = new TreeSet<>();
-        for (OutgoingReplica departure : between(before, after)) {
-            nodes.add(departure.node());
+        for (OutgoingReplica replica : between(before, after)) {
+            nodes.add(replica.node());
         }
         return nodes;
     }
@@ -41,7 +45,7 @@ public record OutgoingReplica(PartitionId partition, NodeId node, int place, int
      * How many copies the records have at most that the node no longer holds: those of more are its
      * own as before.
      */
-    public int maxCopies() {
-        return place;
+    public int maxDroppedReplicaCount() {
+        return position;
     }
 }

@@ -6,9 +6,10 @@ package coterie.ring;
  * @param change the requested change
  * @param step the current step
  * @param isCancelled whether the change is being rolled back
- * @param next the target ring
+ * @param targetRing the target ring
  */
-public record PendingRingChange(RingChange change, Step step, boolean isCancelled, Ring next) {
+public record PendingRingChange(
+        RingChange change, Step step, boolean isCancelled, Ring targetRing) {
 
     /**
      * The steps of a change, each with its own epoch. The new ring is settled after the last step.
@@ -23,11 +24,11 @@ public record PendingRingChange(RingChange change, Step step, boolean isCancelle
         SWITCH
     }
 
-    PendingRingChange at(Step other) {
-        return new PendingRingChange(change, other, isCancelled, next);
+    PendingRingChange withStep(Step newStep) {
+        return new PendingRingChange(change, newStep, isCancelled, targetRing);
     }
 
-    PendingRingChange backTo(Step other) {
-        return new PendingRingChange(change, other, true, next);
+    PendingRingChange rolledBackTo(Step newStep) {
+        return new PendingRingChange(change, newStep, true, targetRing);
     }
 }

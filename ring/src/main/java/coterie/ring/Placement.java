@@ -14,13 +14,13 @@ import java.util.stream.IntStream;
 final class Placement {
 
     /** Owns a partition that nobody owns. */
-    static final int NOBODY = -1;
+    static final int NO_OWNER = -1;
 
     /** How many times worse two partitions of one owner are than two of one zone. */
-    private static final int OWNER_OVER_ZONE = 16;
+    private static final int SAME_OWNER_PENALTY_FACTOR = 16;
 
     private final Claimants claimants;
-    private final int[] before;
+    private final int[] previousOwners;
     private final int[] owners;
     private final int[] counts;
     private final int ownerSpacing;
@@ -28,18 +28,19 @@ final class Placement {
     private int moves;
 
     /**
-     * @param before the owner's number, by partition, or {@link #NOBODY}; what differs from it
-     *     counts as moved
+     * @param previousOwners the owner's number, by partition, or {@link #NO_OWNER}; what differs
+     *     from it counts as moved
      */
-    Placement(Claimants claimants, int[] before, int spacing) {
+    Placement(Claimants claimants, int[] previousOwners, int spacing) {
         this.claimants = claimants;
-        this.before = before;
-        this.owners = before.clone();
+        this.previousOwners = previousOwners;
+        this.owners = previousOwners.clone();
         this.counts = new int[claimants.count()];
-        this.ownerSpacing = Math.min(Math.min(spacing, before.length), claimants.count());
-        this.zoneSpacing = Math.min(Math.min(spacing, before.length), claimants.zoneCount());
+        this.ownerSpacing = Math.min(Math.min(spacing, previousOwners.length), claimants.count());
+        this.zoneSpacing =
+                Math.min(Math.min(spacing, previousOwners.length), claimants.zoneCount());
         for (int owner : owners) {
-            if (owner != NOBODY) {
+            if (owner != NO_OWNER) {
                 counts[owner]++;
             }
         }
@@ -65,12 +66,12 @@ final class Placement {
         return counts.clone();
     }
 
-    int ownerBefore(int partition) {
-        return before[partition];
+    int previousOwner(int partition) {
+        return previousOwners[partition];
     }
 
-    boolean moved(int partition) {
-        return owners[partition] != before[partition];
+    boolean hasMoved(int partition) {
+        return owners[partition] != previousOwners[partition];
     }
 
     /** How many partitions have another owner than before. */
@@ -79,13 +80,13 @@ final class Placement {
     }
 
     /** Gives the partition to a claimant. */
-    void give(int partition, int claimant) {
-        if (owners[partition] != NOBODY) {
+    void assign(int partition, int claimant) {
+        if (owners[partition] != NO_OWNER) {
             counts[owners[partition]]--;
         }
-        moves -= moved(partition) ? 1 : 0;
+        moves -= hasMoved(partition) ? 1 : 0;
         owners[partition] = claimant;
-        moves += moved(partition) ? 1 : 0;
+        moves += hasMoved(partition) ? 1 : 0;
         counts[claimant]++;
     }
 
@@ -93,21 +94,25 @@ final class Placement {
      * Gives every partition to the owner that it has here, the whole turned so that the fewest have
      * moved.
      */
-    void giveAllKeepingMost(int[] dealt) {
-        int bestTurn = 0;
-        int maxKept = -1;
-        for (int turn = 0; turn < dealt.length; turn++) {
-            int kept = 0;
-            for (int partition = 0; partition < dealt.length; partition++) {
-                kept += dealt[(partition + turn) % dealt.length] == before[partition] ? 1 : 0;
+    void assignAllWithBestRotation(int[] newOwners) {
+        int bestRotation = 0;
+        int maxUnchangedCount = -1;
+        for (int rotation = 0; rotation < newOwners.length; rotation++) {
+            int unchangedCount = 0;
+            for (int partition = 0; partition < newOwners.length; partition++) {
+                unchangedCount +=
+                        newOwners[(partition + rotation) % newOwners.length]
+                                        == previousOwners[partition]
+                                ? 1
+                                : 0;
             }
-            if (kept > maxKept) {
-                bestTurn = turn;
-                maxKept = kept;
+            if (unchangedCount > maxUnchangedCount) {
+                bestRotation = rotation;
+                maxUnchangedCount = unchangedCount;
             }
         }
-        for (int partition = 0; partition < dealt.length; partition++) {
-            give(partition, dealt[(partition + bestTurn) % dealt.length]);
+        for (int partition = 0; partition < newOwners.length; partition++) {
+            assign(partition, newOwners[(partition + bestRotation) % newOwners.length]);
         }
     }
 
@@ -116,30 +121,30 @@ final class Placement {
      * owner.
      */
     int crowding(int partition, int claimant) {
-        if (claimant == NOBODY) {
+        if (claimant == NO_OWNER) {
             return 0;
         }
         int crowding = 0;
         for (int distance = 1; distance < Math.max(ownerSpacing, zoneSpacing); distance++) {
-            crowding += crowding(claimant, at(partition + distance), distance);
-            crowding += crowding(claimant, at(partition - distance), distance);
+            crowding += crowding(claimant, ownerAtWrapped(partition + distance), distance);
+            crowding += crowding(claimant, ownerAtWrapped(partition - distance), distance);
         }
         return crowding;
     }
 
-    private int crowding(int claimant, int other, int distance) {
-        if (other == NOBODY) {
+    private int crowding(int claimant, int neighbour, int distance) {
+        if (neighbour == NO_OWNER) {
             return 0;
         }
-        int byZone =
-                claimants.zone(claimant) == claimants.zone(other)
+        int zonePenalty =
+                claimants.zone(claimant) == claimants.zone(neighbour)
                         ? Math.max(0, zoneSpacing - distance)
                         : 0;
-        int byOwner = claimant == other ? Math.max(0, ownerSpacing - distance) : 0;
-        return byZone + OWNER_OVER_ZONE * byOwner;
+        int ownerPenalty = claimant == neighbour ? Math.max(0, ownerSpacing - distance) : 0;
+        return zonePenalty + SAME_OWNER_PENALTY_FACTOR * ownerPenalty;
     }
 
-    private int at(int partition) {
+    private int ownerAtWrapped(int partition) {
         return owners[Math.floorMod(partition, owners.length)];
     }
 
@@ -152,21 +157,21 @@ final class Placement {
      * How much more crowded the ring would be, or less if negative, if the claimant owned this
      * partition.
      */
-    int changeOf(int partition, int claimant) {
+    int crowdingDelta(int partition, int claimant) {
         return crowding(partition, claimant) - crowding(partition);
     }
 
     /** How crowded an owner may be at its partition in the best ring that these quotas allow. */
-    static int unavoidableCrowding(Quotas.Attainable attainable) {
+    static int unavoidableCrowding(Quotas.AttainableSpacing attainable) {
         return switch (attainable) {
             case ZONES -> 0;
-            case OWNERS -> OWNER_OVER_ZONE - 1;
+            case OWNERS -> SAME_OWNER_PENALTY_FACTOR - 1;
             case NEITHER -> Integer.MAX_VALUE;
         };
     }
 
     /** Whether no partition is more crowded than it has to be. */
-    boolean isSpaced(Quotas.Attainable attainable) {
+    boolean isSpaced(Quotas.AttainableSpacing attainable) {
         int unavoidable = unavoidableCrowding(attainable);
         return IntStream.range(0, owners.length)
                 .noneMatch(partition -> crowding(partition) > unavoidable);

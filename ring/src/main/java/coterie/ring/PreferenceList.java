@@ -63,16 +63,16 @@ public final class PreferenceList {
      */
     public List<Target> targets(Predicate<NodeId> reachable) {
         List<Target> targets = new ArrayList<>(primaries.size());
-        Iterator<NodeId> standIns = fallbacks.iterator();
+        Iterator<NodeId> unusedFallbacks = fallbacks.iterator();
         for (NodeId primary : primaries) {
             if (reachable.test(primary)) {
                 targets.add(new Target(primary, null));
                 continue;
             }
-            while (standIns.hasNext()) {
-                NodeId standIn = standIns.next();
-                if (reachable.test(standIn)) {
-                    targets.add(new Target(standIn, primary));
+            while (unusedFallbacks.hasNext()) {
+                NodeId fallback = unusedFallbacks.next();
+                if (reachable.test(fallback)) {
+                    targets.add(new Target(fallback, primary));
                     break;
                 }
             }

@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
 final class PreferenceLists {
 
     /** The greatest N for which a partition's list is kept; a longer one is made each time. */
-    static final int MAX_KEPT_N = 9;
+    static final int MAX_CACHED_N = 9;
 
     private final List<NodeId> claimants;
     private final int[] zones;
     private final int[] owners;
-    private final int[] idle;
-    private final @Nullable Lists[] kept;
+    private final int[] nonOwners;
+    private final @Nullable PartitionLists[] cache;
 
     /** The cached lists of one partition, indexed by N minus 1. */
-    private record Lists(List<NodeId> all, List<PreferenceList> byN) {}
+    private record PartitionLists(List<NodeId> all, List<PreferenceList> byN) {}
 
     /**
      * @param claimants the members with a weight above 0
@@ -37,22 +37,22 @@ final class PreferenceLists {
      */
     PreferenceLists(Claimants claimants, int[] owners) {
         int count = claimants.count();
-        boolean[] owning = new boolean[count];
+        boolean[] isOwner = new boolean[count];
         for (int owner : owners) {
-            owning[owner] = true;
+            isOwner[owner] = true;
         }
         this.claimants = IntStream.range(0, count).mapToObj(claimants::id).toList();
         this.zones = IntStream.range(0, count).map(claimants::zone).toArray();
         this.owners = owners;
-        this.idle = IntStream.range(0, count).filter(i -> !owning[i]).toArray();
-        this.kept = new Lists[owners.length];
+        this.nonOwners = IntStream.range(0, count).filter(i -> !isOwner[i]).toArray();
+        this.cache = new PartitionLists[owners.length];
     }
 
     PreferenceList list(PartitionId partition, int n) {
-        Lists lists = kept[partition.value()];
+        PartitionLists lists = cache[partition.value()];
         if (lists == null) {
-            lists = lists(partition.value());
-            kept[partition.value()] = lists;
+            lists = computeLists(partition.value());
+            cache[partition.value()] = lists;
         }
         int primaries = Math.min(n, lists.all.size());
         return primaries <= lists.byN.size()
@@ -60,33 +60,33 @@ final class PreferenceLists {
                 : new PreferenceList(lists.all, primaries);
     }
 
-    private Lists lists(int partition) {
-        List<NodeId> all = order(partition);
+    private PartitionLists computeLists(int partition) {
+        List<NodeId> all = preferenceOrder(partition);
         List<PreferenceList> byN = new ArrayList<>();
-        for (int n = 1; n <= Math.min(MAX_KEPT_N, all.size()); n++) {
+        for (int n = 1; n <= Math.min(MAX_CACHED_N, all.size()); n++) {
             byN.add(new PreferenceList(all, n));
         }
-        return new Lists(all, List.copyOf(byN));
+        return new PartitionLists(all, List.copyOf(byN));
     }
 
-    private List<NodeId> order(int partition) {
-        boolean[] met = new boolean[claimants.size()];
-        int[] walk = new int[claimants.size()];
+    private List<NodeId> preferenceOrder(int partition) {
+        boolean[] visited = new boolean[claimants.size()];
+        int[] ringOrder = new int[claimants.size()];
         int length = 0;
         for (int step = 0; step < owners.length; step++) {
             int owner = owners[(partition + step) % owners.length];
-            if (!met[owner]) {
-                met[owner] = true;
-                walk[length++] = owner;
+            if (!visited[owner]) {
+                visited[owner] = true;
+                ringOrder[length++] = owner;
             }
         }
-        int owning = length;
-        for (int i = 0; i < idle.length; i++) {
-            walk[length++] = idle[(partition + i) % idle.length];
+        int ownerCount = length;
+        for (int i = 0; i < nonOwners.length; i++) {
+            ringOrder[length++] = nonOwners[(partition + i) % nonOwners.length];
         }
         List<NodeId> order = new ArrayList<>(length);
-        byTurnOfZone(walk, 0, owning, order);
-        byTurnOfZone(walk, owning, length, order);
+        appendInterleavedByZone(ringOrder, 0, ownerCount, order);
+        appendInterleavedByZone(ringOrder, ownerCount, length, order);
         return List.copyOf(order);
     }
 
@@ -94,20 +94,20 @@ final class PreferenceLists {
      * Appends the claimants of the walk's stretch: the first of each zone in the order of the walk,
      * then the second.
      */
-    private void byTurnOfZone(int[] walk, int from, int to, List<NodeId> order) {
-        int[] turns = new int[zones.length];
-        int[] turn = new int[to - from];
-        int[] starts = new int[to - from + 1];
+    private void appendInterleavedByZone(int[] ringOrder, int from, int to, List<NodeId> order) {
+        int[] countByZone = new int[zones.length];
+        int[] rankInZone = new int[to - from];
+        int[] offsetByRank = new int[to - from + 1];
         for (int i = from; i < to; i++) {
-            turn[i - from] = turns[zones[walk[i]]]++;
-            starts[turn[i - from] + 1]++;
+            rankInZone[i - from] = countByZone[zones[ringOrder[i]]]++;
+            offsetByRank[rankInZone[i - from] + 1]++;
         }
-        for (int i = 1; i < starts.length; i++) {
-            starts[i] += starts[i - 1];
+        for (int i = 1; i < offsetByRank.length; i++) {
+            offsetByRank[i] += offsetByRank[i - 1];
         }
         NodeId[] sorted = new NodeId[to - from];
         for (int i = from; i < to; i++) {
-            sorted[starts[turn[i - from]]++] = claimants.get(walk[i]);
+            sorted[offsetByRank[rankInZone[i - from]]++] = claimants.get(ringOrder[i]);
         }
         order.addAll(List.of(sorted));
     }

@@ -19,7 +19,7 @@ final class Quotas {
      * The best spacing that the quotas allow. It is known exactly; see {@link
      * RoundRobinAssignment}.
      */
-    enum Attainable {
+    enum AttainableSpacing {
         /** Consecutive partitions can all have distinct zones. */
         ZONES,
         /** Not that, but distinct owners. */
@@ -28,47 +28,47 @@ final class Quotas {
         NEITHER
     }
 
-    private final Attainable attainable;
-    private final int[] least;
-    private final int[] most;
-    private final int[] chosen;
+    private final AttainableSpacing attainableSpacing;
+    private final int[] minCounts;
+    private final int[] maxCounts;
+    private final int[] quotas;
 
     /**
-     * @param held how many partitions each claimant owns now
+     * @param currentCounts how many partitions each claimant owns now
      * @param spacing how many consecutive partitions are to differ
      */
-    Quotas(Claimants claimants, int partitions, int[] held, int spacing) {
+    Quotas(Claimants claimants, int partitions, int[] currentCounts, int spacing) {
         int count = claimants.count();
-        long weights = 0;
+        long totalWeight = 0;
         for (int i = 0; i < count; i++) {
-            weights += claimants.weight(i);
+            totalWeight += claimants.weight(i);
         }
-        this.least = new int[count];
-        this.most = new int[count];
+        this.minCounts = new int[count];
+        this.maxCounts = new int[count];
         long[] remainders = new long[count];
-        int left = partitions;
+        int unassigned = partitions;
         for (int i = 0; i < count; i++) {
             long share = (long) partitions * claimants.weight(i);
-            least[i] = (int) (share / weights);
-            remainders[i] = share % weights;
-            most[i] = least[i] + (remainders[i] > 0 ? 1 : 0);
-            left -= least[i];
+            minCounts[i] = (int) (share / totalWeight);
+            remainders[i] = share % totalWeight;
+            maxCounts[i] = minCounts[i] + (remainders[i] > 0 ? 1 : 0);
+            unassigned -= minCounts[i];
         }
-        int room = roomFor(partitions, spacing);
-        this.attainable = attainable(claimants, partitions, room);
-        this.chosen = least.clone();
-        int[] zoneTotals = claimants.zoneTotals(least);
-        for (int i : roundedUpFirst(held, remainders)) {
+        int maxPerGroup = maxPartitionsPerGroup(partitions, spacing);
+        this.attainableSpacing = attainableSpacing(claimants, partitions, maxPerGroup);
+        this.quotas = minCounts.clone();
+        int[] zoneTotals = claimants.zoneTotals(minCounts);
+        for (int i : roundUpOrder(currentCounts, remainders)) {
             boolean fits =
-                    switch (attainable) {
-                        case ZONES -> zoneTotals[claimants.zone(i)] < room;
-                        case OWNERS -> least[i] < room;
+                    switch (attainableSpacing) {
+                        case ZONES -> zoneTotals[claimants.zone(i)] < maxPerGroup;
+                        case OWNERS -> minCounts[i] < maxPerGroup;
                         case NEITHER -> true;
                     };
-            if (left > 0 && fits) {
-                chosen[i]++;
+            if (unassigned > 0 && fits) {
+                quotas[i]++;
                 zoneTotals[claimants.zone(i)]++;
-                left--;
+                unassigned--;
             }
         }
     }
@@ -77,48 +77,57 @@ final class Quotas {
      * How many partitions can bear one mark so that no two of them are among {@code spacing}
      * consecutive ones.
      */
-    static int roomFor(int partitions, int spacing) {
+    static int maxPartitionsPerGroup(int partitions, int spacing) {
         return partitions / Math.min(spacing, partitions);
     }
 
     /** What can be spaced. */
-    Attainable attainable() {
-        return attainable;
+    AttainableSpacing attainableSpacing() {
+        return attainableSpacing;
     }
 
     /**
      * Whether both would still own their share, rounded down or up, if one partition went from one
      * to the other.
      */
-    boolean allowOneFrom(int giver, int taker, Placement placement) {
-        return placement.count(giver) > least[giver] && placement.count(taker) < most[taker];
+    boolean canMoveOnePartition(int donor, int recipient, Placement placement) {
+        return placement.count(donor) > minCounts[donor]
+                && placement.count(recipient) < maxCounts[recipient];
     }
 
     /** What the claimant is to own: one of the two, so that all own all partitions. */
     int of(int claimant) {
-        return chosen[claimant];
+        return quotas[claimant];
     }
 
-    private Attainable attainable(Claimants claimants, int partitions, int room) {
-        if (fit(claimants.zoneTotals(least), claimants.zoneTotals(most), room, partitions)) {
-            return Attainable.ZONES;
+    private AttainableSpacing attainableSpacing(
+            Claimants claimants, int partitions, int maxPerGroup) {
+        if (canCoverAllPartitions(
+                claimants.zoneTotals(minCounts),
+                claimants.zoneTotals(maxCounts),
+                maxPerGroup,
+                partitions)) {
+            return AttainableSpacing.ZONES;
         }
-        return fit(least, most, room, partitions) ? Attainable.OWNERS : Attainable.NEITHER;
+        return canCoverAllPartitions(minCounts, maxCounts, maxPerGroup, partitions)
+                ? AttainableSpacing.OWNERS
+                : AttainableSpacing.NEITHER;
     }
 
     /** Whether totals within these bounds and none above the room can add up to all partitions. */
-    private static boolean fit(int[] least, int[] most, int room, int partitions) {
-        int reach = 0;
-        for (int i = 0; i < least.length; i++) {
-            if (least[i] > room) {
+    private static boolean canCoverAllPartitions(
+            int[] minCounts, int[] maxCounts, int maxPerGroup, int partitions) {
+        int maxTotal = 0;
+        for (int i = 0; i < minCounts.length; i++) {
+            if (minCounts[i] > maxPerGroup) {
                 return false;
             }
-            reach += Math.min(most[i], room);
+            maxTotal += Math.min(maxCounts[i], maxPerGroup);
         }
-        return reach >= partitions;
+        return maxTotal >= partitions;
     }
 
-    private List<Integer> roundedUpFirst(int[] held, long[] remainders) {
+    private List<Integer> roundUpOrder(int[] currentCounts, long[] remainders) {
         List<Integer> fractional = new ArrayList<>();
         for (int i = 0; i < remainders.length; i++) {
             if (remainders[i] > 0) {
@@ -126,7 +135,7 @@ final class Quotas {
             }
         }
         fractional.sort(
-                Comparator.comparing((Integer i) -> held[i] <= least[i])
+                Comparator.comparing((Integer i) -> currentCounts[i] <= minCounts[i])
                         .thenComparingLong(i -> -remainders[i])
                         .thenComparing(Comparator.naturalOrder()));
         return fractional;

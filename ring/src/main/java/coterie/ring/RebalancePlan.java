@@ -6,15 +6,15 @@ import java.util.TreeMap;
 /**
  * The data movement that a ring change requires, for an operator to review beforehand.
  *
- * @param copies the replicas to create, ordered by partition
- * @param partitions the number of partitions that change owner
- * @param fewestPartitions the minimum number that must change owner for balance; any further moves
- *     spread adjacent partitions over distinct nodes and zones
+ * @param transfers the replicas to create, ordered by partition
+ * @param movedPartitions the number of partitions that change owner
+ * @param minMovedPartitions the minimum number that must change owner for balance; any further
+ *     moves spread adjacent partitions over distinct nodes and zones
  */
-public record RebalancePlan(List<Transfer> copies, int partitions, int fewestPartitions) {
+public record RebalancePlan(List<Transfer> transfers, int movedPartitions, int minMovedPartitions) {
 
     public RebalancePlan {
-        copies = List.copyOf(copies);
+        transfers = List.copyOf(transfers);
     }
 
     /**
@@ -27,29 +27,30 @@ public record RebalancePlan(List<Transfer> copies, int partitions, int fewestPar
         for (PartitionId partition : before.partitioner().all()) {
             moved += before.owner(partition).equals(after.owner(partition)) ? 0 : 1;
         }
-        return new RebalancePlan(Transfer.between(before, after, n), moved, fewest(before, after));
+        return new RebalancePlan(
+                Transfer.between(before, after, n), moved, minMoves(before, after));
     }
 
     /**
      * Everyone keeps what it owns up to its share, rounded down; so many may keep one more as
      * shares are to be rounded up.
      */
-    private static int fewest(Ring before, Ring after) {
-        TreeMap<NodeId, Integer> held = new TreeMap<>();
-        before.owners().forEach(owner -> held.merge(owner, 1, Integer::sum));
-        int partitions = before.owners().size();
-        long weights = after.members().stream().mapToLong(Member::weight).sum();
-        int kept = 0;
-        int toRoundUp = partitions;
-        int wouldKeepOneMore = 0;
+    private static int minMoves(Ring before, Ring after) {
+        TreeMap<NodeId, Integer> ownedCounts = new TreeMap<>();
+        before.owners().forEach(owner -> ownedCounts.merge(owner, 1, Integer::sum));
+        int partitionCount = before.owners().size();
+        long totalWeight = after.members().stream().mapToLong(Member::weight).sum();
+        int unmovedCount = 0;
+        int sharesToRoundUp = partitionCount;
+        int roundUpCandidates = 0;
         for (Member member : after.members()) {
-            long share = (long) partitions * member.weight();
-            int least = (int) (share / weights);
-            int owned = held.getOrDefault(member.id(), 0);
-            kept += Math.min(least, owned);
-            toRoundUp -= least;
-            wouldKeepOneMore += share % weights > 0 && owned > least ? 1 : 0;
+            long share = (long) partitionCount * member.weight();
+            int roundedDownShare = (int) (share / totalWeight);
+            int owned = ownedCounts.getOrDefault(member.id(), 0);
+            unmovedCount += Math.min(roundedDownShare, owned);
+            sharesToRoundUp -= roundedDownShare;
+            roundUpCandidates += share % totalWeight > 0 && owned > roundedDownShare ? 1 : 0;
         }
-        return partitions - kept - Math.min(toRoundUp, wouldKeepOneMore);
+        return partitionCount - unmovedCount - Math.min(sharesToRoundUp, roundUpCandidates);
     }
 }

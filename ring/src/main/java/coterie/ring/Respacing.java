@@ -36,9 +36,9 @@ final class Respacing {
     private final Placement placement;
     private final Claimants claimants;
     private final Quotas quotas;
-    private int stepsLeft = MAX_STEPS;
+    private int remainingSteps = MAX_STEPS;
     private int movesAllowed;
-    private int tolerated;
+    private int toleratedCrowding;
 
     Respacing(Placement placement, Claimants claimants, Quotas quotas) {
         this.placement = placement;
@@ -52,7 +52,7 @@ final class Respacing {
      */
     void removeAvoidableCrowding() {
         movesAllowed = placement.partitions();
-        relieveAbove(Placement.unavoidableCrowding(quotas.attainable()));
+        reduceCrowdingAbove(Placement.unavoidableCrowding(quotas.attainableSpacing()));
     }
 
     /**
@@ -60,65 +60,66 @@ final class Respacing {
      *
      * @param maxMoves how many partitions may have moved in the end
      */
-    void lessenCrowding(int maxMoves) {
+    void reduceCrowding(int maxMoves) {
         movesAllowed = maxMoves;
-        relieveAbove(0);
+        reduceCrowdingAbove(0);
     }
 
-    private void relieveAbove(int crowding) {
-        tolerated = crowding;
-        boolean relieved = true;
-        while (relieved) {
-            relieved = false;
+    private void reduceCrowdingAbove(int threshold) {
+        toleratedCrowding = threshold;
+        boolean improved = true;
+        while (improved) {
+            improved = false;
             for (int partition = 0; partition < placement.partitions(); partition++) {
-                while (placement.crowding(partition) > crowding && relieve(partition)) {
-                    relieved = true;
+                while (placement.crowding(partition) > threshold
+                        && tryReduceCrowdingAt(partition)) {
+                    improved = true;
                 }
             }
         }
     }
 
-    private boolean relieve(int crowded) {
-        return new Search(crowded).succeeds();
+    private boolean tryReduceCrowdingAt(int partition) {
+        return new Search(partition).findAndApplyPath();
     }
 
     /** The search for a path that begins with one crowded partition. */
     private final class Search {
 
         private final int start;
-        private final List<List<Integer>> owned = new ArrayList<>();
-        private final boolean[] reached = new boolean[claimants.count()];
+        private final List<List<Integer>> partitionsByOwner = new ArrayList<>();
+        private final boolean[] visited = new boolean[claimants.count()];
 
         /** For a partition that is freed, the one that its owner takes for it. */
-        private final int[] takenFor = new int[placement.partitions()];
+        private final int[] predecessor = new int[placement.partitions()];
 
-        private final Deque<Integer> freed = new ArrayDeque<>();
+        private final Deque<Integer> candidatePartitions = new ArrayDeque<>();
         private int trials;
 
         Search(int start) {
             this.start = start;
             for (int claimant = 0; claimant < claimants.count(); claimant++) {
-                owned.add(new ArrayList<>());
+                partitionsByOwner.add(new ArrayList<>());
             }
             for (int partition = 0; partition < placement.partitions(); partition++) {
-                owned.get(placement.owner(partition)).add(partition);
+                partitionsByOwner.get(placement.owner(partition)).add(partition);
             }
-            Arrays.fill(takenFor, NONE);
-            takenFor[start] = start;
-            freed.add(start);
+            Arrays.fill(predecessor, NONE);
+            predecessor[start] = start;
+            candidatePartitions.add(start);
         }
 
-        boolean succeeds() {
-            while (!freed.isEmpty() && stepsLeft > 0 && trials < MAX_TRIALS) {
-                int partition = freed.removeFirst();
-                for (int taker = 0; taker < claimants.count(); taker++) {
-                    stepsLeft--;
-                    if (reached[taker] || !mayTake(partition, taker)) {
+        boolean findAndApplyPath() {
+            while (!candidatePartitions.isEmpty() && remainingSteps > 0 && trials < MAX_TRIALS) {
+                int partition = candidatePartitions.removeFirst();
+                for (int recipient = 0; recipient < claimants.count(); recipient++) {
+                    remainingSteps--;
+                    if (visited[recipient] || !canTake(partition, recipient)) {
                         continue;
                     }
-                    if (!endsWith(taker)) {
-                        reach(taker, partition);
-                    } else if (walk(partition, taker)) {
+                    if (!canEndPath(recipient)) {
+                        visit(recipient, partition);
+                    } else if (tryApplyPath(partition, recipient)) {
                         return true;
                     }
                 }
@@ -126,29 +127,30 @@ final class Respacing {
             return false;
         }
 
-        private boolean mayTake(int partition, int taker) {
-            int allowed =
+        private boolean canTake(int partition, int recipient) {
+            int maxCrowding =
                     partition == start
                             ? placement.crowding(start) - 1
-                            : Math.max(placement.crowding(partition), tolerated);
-            return taker != placement.owner(partition)
-                    && placement.crowding(partition, taker) <= allowed;
+                            : Math.max(placement.crowding(partition), toleratedCrowding);
+            return recipient != placement.owner(partition)
+                    && placement.crowding(partition, recipient) <= maxCrowding;
         }
 
-        private boolean endsWith(int taker) {
-            int first = placement.owner(start);
-            return taker == first || quotas.allowOneFrom(first, taker, placement);
+        private boolean canEndPath(int recipient) {
+            int firstOwner = placement.owner(start);
+            return recipient == firstOwner
+                    || quotas.canMoveOnePartition(firstOwner, recipient, placement);
         }
 
-        private void reach(int taker, int taken) {
-            reached[taker] = true;
-            for (int next : owned.get(taker)) {
-                if (takenFor[next] == NONE) {
-                    takenFor[next] = taken;
-                    if (placement.moved(next)) {
-                        freed.addFirst(next);
+        private void visit(int recipient, int receivedPartition) {
+            visited[recipient] = true;
+            for (int next : partitionsByOwner.get(recipient)) {
+                if (predecessor[next] == NONE) {
+                    predecessor[next] = receivedPartition;
+                    if (placement.hasMoved(next)) {
+                        candidatePartitions.addFirst(next);
                     } else {
-                        freed.addLast(next);
+                        candidatePartitions.addLast(next);
                     }
                 }
             }
@@ -158,27 +160,27 @@ final class Respacing {
          * Walks the path that ends here; walks back and says no unless the ring as a whole is less
          * crowded then.
          */
-        private boolean walk(int end, int lastTaker) {
+        private boolean tryApplyPath(int end, int lastRecipient) {
             trials++;
             Deque<int[]> undo = new ArrayDeque<>();
-            int change = 0;
-            int taker = lastTaker;
+            int crowdingDelta = 0;
+            int recipient = lastRecipient;
             int partition = end;
             while (true) {
                 int owner = placement.owner(partition);
-                change += placement.changeOf(partition, taker);
+                crowdingDelta += placement.crowdingDelta(partition, recipient);
                 undo.push(new int[] {partition, owner});
-                placement.give(partition, taker);
+                placement.assign(partition, recipient);
                 if (partition == start) {
                     break;
                 }
-                taker = owner;
-                partition = takenFor[partition];
+                recipient = owner;
+                partition = predecessor[partition];
             }
-            if (change < 0 && placement.moves() <= movesAllowed) {
+            if (crowdingDelta < 0 && placement.moves() <= movesAllowed) {
                 return true;
             }
-            undo.forEach(step -> placement.give(step[0], step[1]));
+            undo.forEach(step -> placement.assign(step[0], step[1]));
             return false;
         }
     }

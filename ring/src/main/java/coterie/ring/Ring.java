@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * node of the cluster.
  *
  * <p>A key's hash selects one of the equal partitions ({@link #partitioner}). Each partition has
- * one {@link #owner}, chosen by {@link Claim}. A key is stored on the first N nodes of its
- * partition's {@link #preferenceList}. Each membership change creates a new ring with the next
+ * one {@link #owner}, chosen by {@link PartitionAssigner}. A key is stored on the first N nodes of
+ * its partition's {@link #preferenceList}. Each membership change creates a new ring with the next
  * {@link #epoch}.
  */
 public final class Ring {
@@ -21,7 +21,7 @@ public final class Ring {
     private final Partitioner partitioner;
     private final List<Member> members;
     private final List<NodeId> owners;
-    private final int claimingMembers;
+    private final int nonStandbyCount;
     private final PreferenceLists preferenceLists;
 
     private Ring(
@@ -30,17 +30,17 @@ public final class Ring {
         this.partitioner = new Partitioner(owners.size());
         this.members = members.stream().sorted().toList();
         this.owners = List.copyOf(owners);
-        this.claimingMembers = (int) members.stream().filter(Member::claims).count();
-        this.preferenceLists = new PreferenceLists(claimants, claimants.numbers(owners));
+        this.nonStandbyCount = (int) members.stream().filter(Member::canOwnPartitions).count();
+        this.preferenceLists = new PreferenceLists(claimants, claimants.indexesOf(owners));
     }
 
-    private Ring(Epoch epoch, Ring same) {
+    private Ring(Epoch epoch, Ring source) {
         this.epoch = epoch;
-        this.partitioner = same.partitioner;
-        this.members = same.members;
-        this.owners = same.owners;
-        this.claimingMembers = same.claimingMembers;
-        this.preferenceLists = same.preferenceLists;
+        this.partitioner = source.partitioner;
+        this.members = source.members;
+        this.owners = source.owners;
+        this.nonStandbyCount = source.nonStandbyCount;
+        this.preferenceLists = source.preferenceLists;
     }
 
     /**
@@ -51,12 +51,12 @@ public final class Ring {
      * @throws IllegalArgumentException where the members or the partitions are not as said
      */
     public static Ring initial(Collection<Member> members, int partitions) {
-        Claimants claimants = Claimants.among(members);
+        Claimants claimants = Claimants.from(members);
         return new Ring(
                 Epoch.FIRST,
                 members,
                 claimants,
-                Claim.initial(claimants, new Partitioner(partitions)));
+                PartitionAssigner.initial(claimants, new Partitioner(partitions)));
     }
 
     /**
@@ -67,8 +67,9 @@ public final class Ring {
      * @throws IllegalArgumentException where the members are not as said
      */
     public Ring next(Collection<Member> members) {
-        Claimants claimants = Claimants.among(members);
-        return new Ring(epoch.next(), members, claimants, Claim.next(claimants, owners));
+        Claimants claimants = Claimants.from(members);
+        return new Ring(
+                epoch.next(), members, claimants, PartitionAssigner.rebalance(claimants, owners));
     }
 
     /**
@@ -76,21 +77,24 @@ public final class Ring {
      * partitions, the same weight, its own zone.
      *
      * @param replaced a member, which goes
-     * @param by a standby, or no member yet; its weight is of no account
+     * @param replacement a standby, or no member yet; its weight is of no account
      * @throws IllegalArgumentException where the first is no member
      */
-    public Ring replacing(NodeId replaced, Member by) {
-        Member former =
+    public Ring replacing(NodeId replaced, Member replacement) {
+        Member replacedMember =
                 member(replaced)
                         .orElseThrow(
                                 () -> new IllegalArgumentException(replaced + " is not a member"));
-        List<Member> after = new ArrayList<>(members);
-        after.removeIf(member -> member.equals(former) || member.id().equals(by.id()));
-        after.add(new Member(by.id(), by.zone(), former.weight()));
+        List<Member> newMembers = new ArrayList<>(members);
+        newMembers.removeIf(
+                member -> member.equals(replacedMember) || member.id().equals(replacement.id()));
+        newMembers.add(new Member(replacement.id(), replacement.zone(), replacedMember.weight()));
         return of(
                 epoch.next(),
-                after,
-                owners.stream().map(owner -> owner.equals(replaced) ? by.id() : owner).toList());
+                newMembers,
+                owners.stream()
+                        .map(owner -> owner.equals(replaced) ? replacement.id() : owner)
+                        .toList());
     }
 
     /**
@@ -100,9 +104,9 @@ public final class Ring {
      * @throws IllegalArgumentException where members or owners are not as said
      */
     public static Ring of(Epoch epoch, Collection<Member> members, List<NodeId> owners) {
-        Claimants claimants = Claimants.among(members);
-        for (int owner : claimants.numbers(owners)) {
-            if (owner == Placement.NOBODY) {
+        Claimants claimants = Claimants.from(members);
+        for (int owner : claimants.indexesOf(owners)) {
+            if (owner == Placement.NO_OWNER) {
                 throw new IllegalArgumentException("a partition is owned by no member");
             }
         }
@@ -110,12 +114,12 @@ public final class Ring {
     }
 
     /** The same ring under another number. */
-    public Ring at(Epoch other) {
-        return epoch.equals(other) ? this : new Ring(other, this);
+    public Ring withEpoch(Epoch newEpoch) {
+        return epoch.equals(newEpoch) ? this : new Ring(newEpoch, this);
     }
 
     /** Whether every partition has the same preference list in both. */
-    public boolean hasListsOf(Ring other) {
+    public boolean hasSamePreferenceLists(Ring other) {
         return partitioner.equals(other.partitioner)
                 && partitioner.all().stream()
                         .allMatch(partition ->
@@ -129,8 +133,8 @@ public final class Ring {
     }
 
     /** How many members may hold partitions: all but the standbys. */
-    public int claimingMembers() {
-        return claimingMembers;
+    public int nonStandbyCount() {
+        return nonStandbyCount;
     }
 
     /** The number of this ring. */

@@ -103,24 +103,26 @@ public sealed interface RingChange {
     }
 
     /** The members that go with this change. */
-    default List<NodeId> departing() {
+    default List<NodeId> departingMembers() {
         return switch (this) {
             case Leave leave -> List.of(leave.subject());
             case Remove remove -> List.of(remove.subject());
             case Replace replace -> List.of(replace.replaced());
             case Join _, Reshape _ -> List.of();
-            case Several several ->
-                    several.parts().stream().flatMap(part -> part.departing().stream()).toList();
+            case Several combined ->
+                    combined.parts().stream()
+                            .flatMap(part -> part.departingMembers().stream())
+                            .toList();
         };
     }
 
     /** Whether the members that go are given up, so that nobody waits for them. */
-    default boolean givesUpDeparting() {
+    default boolean treatsDepartingAsDead() {
         return switch (this) {
             case Remove _ -> true;
             case Replace replace -> replace.isDead();
             case Join _, Leave _, Reshape _ -> false;
-            case Several several -> several.parts().getFirst().givesUpDeparting();
+            case Several combined -> combined.parts().getFirst().treatsDepartingAsDead();
         };
     }
 

@@ -6,9 +6,9 @@ public sealed interface RingChangeResult {
     /**
      * The change was accepted.
      *
-     * @param next the membership from the next epoch on
+     * @param newMembership the membership from the next epoch on
      */
-    record Accepted(Membership next) implements RingChangeResult {}
+    record Accepted(Membership newMembership) implements RingChangeResult {}
 
     /**
      * The change was rejected, and nothing has changed.

@@ -34,18 +34,19 @@ final class RoundRobinAssignment {
 
     /** The owner's number, by partition. */
     int[] owners(int spacing) {
-        int room = Quotas.roomFor(partitions, spacing);
-        int largest = IntStream.range(0, claimants.count()).map(quotas::of).max().orElse(0);
+        int maxPerGroup = Quotas.maxPartitionsPerGroup(partitions, spacing);
+        int largestQuota = IntStream.range(0, claimants.count()).map(quotas::of).max().orElse(0);
         // Where even a claimant exceeds the room, nothing is spaced; rows enough for its cards keep
         // them apart at least.
-        return dealt(order(room), Math.max(room, largest));
+        return distributeOverRows(
+                assignmentOrder(maxPerGroup), Math.max(maxPerGroup, largestQuota));
     }
 
     /**
      * Claimants, those of a zone together, but for those that must be dealt first to fill a place
      * of every row.
      */
-    private List<Integer> order(int room) {
+    private List<Integer> assignmentOrder(int maxPerGroup) {
         int[] zoneTotals =
                 claimants.zoneTotals(
                         IntStream.range(0, claimants.count()).map(quotas::of).toArray());
@@ -53,25 +54,26 @@ final class RoundRobinAssignment {
                 new ArrayList<>(IntStream.range(0, claimants.count()).boxed().toList());
         order.sort(
                 Comparator.comparing((Integer i) ->
-                                !(zoneTotals[claimants.zone(i)] > room && quotas.of(i) >= room))
-                        .thenComparing(i -> zoneTotals[claimants.zone(i)] != room)
+                                !(zoneTotals[claimants.zone(i)] > maxPerGroup
+                                        && quotas.of(i) >= maxPerGroup))
+                        .thenComparing(i -> zoneTotals[claimants.zone(i)] != maxPerGroup)
                         .thenComparingInt(i -> -zoneTotals[claimants.zone(i)])
                         .thenComparingInt(claimants::zone)
                         .thenComparing(Comparator.naturalOrder()));
         return order;
     }
 
-    private int[] dealt(List<Integer> order, int rows) {
-        int longest = (partitions + rows - 1) / rows;
-        int full = partitions - rows * (longest - 1);
+    private int[] distributeOverRows(List<Integer> order, int rows) {
+        int maxRowLength = (partitions + rows - 1) / rows;
+        int fullRows = partitions - rows * (maxRowLength - 1);
         int[] owners = new int[partitions];
-        int card = 0;
+        int assignedCount = 0;
         for (int claimant : order) {
             for (int i = 0; i < quotas.of(claimant); i++) {
-                int row = card % rows;
-                int place = card / rows;
-                owners[row * (longest - 1) + Math.min(row, full) + place] = claimant;
-                card++;
+                int row = assignedCount % rows;
+                int column = assignedCount / rows;
+                owners[row * (maxRowLength - 1) + Math.min(row, fullRows) + column] = claimant;
+                assignedCount++;
             }
         }
         return owners;

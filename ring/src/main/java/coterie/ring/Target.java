@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
  * it replaces.
  *
  * @param node the node to contact
- * @param standsInFor the unreachable primary that the node replaces, or null if the node is a
+ * @param fallbackFor the unreachable primary that the node replaces, or null if the node is a
  *     primary
  */
-public record Target(NodeId node, @Nullable NodeId standsInFor) {
+public record Target(NodeId node, @Nullable NodeId fallbackFor) {
 
     /** A primary. */
     public static Target primary(NodeId node) {
@@ -19,17 +19,17 @@ public record Target(NodeId node, @Nullable NodeId standsInFor) {
 
     /** Whether the node is a primary of the key. */
     public boolean isPrimary() {
-        return standsInFor == null;
+        return fallbackFor == null;
     }
 
     /** The primary whose part the node takes: itself, or the one for which it stands in. */
-    public NodeId place() {
-        return standsInFor == null ? node : standsInFor;
+    public NodeId intendedPrimary() {
+        return fallbackFor == null ? node : fallbackFor;
     }
 
     /** {@code n1}, or {@code n4(for n2)}. */
     @Override
     public String toString() {
-        return standsInFor == null ? node.value() : node + "(for " + standsInFor + ")";
+        return fallbackFor == null ? node.value() : node + "(for " + fallbackFor + ")";
     }
 }

@@ -9,35 +9,36 @@ import org.jspecify.annotations.Nullable;
  * <p>Reads use one ring. Writes use both, and need W acknowledgements from the primaries of each. A
  * read on either ring therefore intersects every acknowledged write.
  *
- * @param reads the ring for reads and writes
- * @param also the second ring for writes, with the same partitions and epoch, or null
+ * @param readRing the ring for reads and writes
+ * @param extraWriteRing the second ring for writes, with the same partitions and epoch, or null
  */
-public record Topology(Ring reads, @Nullable Ring also) {
+public record Topology(Ring readRing, @Nullable Ring extraWriteRing) {
 
     /**
      * @throws IllegalArgumentException where the two rings are of different partitions or epochs
      */
     public Topology {
-        if (also != null
-                && (!also.partitioner().equals(reads.partitioner())
-                        || !also.epoch().equals(reads.epoch()))) {
-            throw new IllegalArgumentException(reads + " and " + also + " have no epoch in common");
+        if (extraWriteRing != null
+                && (!extraWriteRing.partitioner().equals(readRing.partitioner())
+                        || !extraWriteRing.epoch().equals(readRing.epoch()))) {
+            throw new IllegalArgumentException(
+                    readRing + " and " + extraWriteRing + " have no epoch in common");
         }
     }
 
     /** Of a cluster where nothing changes. */
-    public static Topology settled(Ring ring) {
+    public static Topology singleRing(Ring ring) {
         return new Topology(ring, null);
     }
 
     /** The number of this topology. */
     public Epoch epoch() {
-        return reads.epoch();
+        return readRing.epoch();
     }
 
     /** Whether the cluster passes from one ring to another. */
     public boolean isChanging() {
-        return also != null;
+        return extraWriteRing != null;
     }
 
     /**
@@ -46,12 +47,12 @@ public record Topology(Ring reads, @Nullable Ring also) {
      *
      * @param n how many are primaries, at least 1; all where there are fewer
      */
-    public List<PreferenceList> writeLists(PartitionId partition, int n) {
-        PreferenceList first = reads.preferenceList(partition, n);
-        if (also == null) {
+    public List<PreferenceList> writePreferenceLists(PartitionId partition, int n) {
+        PreferenceList first = readRing.preferenceList(partition, n);
+        if (extraWriteRing == null) {
             return List.of(first);
         }
-        PreferenceList second = also.preferenceList(partition, n);
+        PreferenceList second = extraWriteRing.preferenceList(partition, n);
         return first.primaries().equals(second.primaries())
                 ? List.of(first)
                 : List.of(first, second);
@@ -61,16 +62,18 @@ public record Topology(Ring reads, @Nullable Ring also) {
      * Whether the node may own partitions by every ring: it neither comes nor goes with a change in
      * progress.
      */
-    public boolean isSettledMember(NodeId node) {
-        return claims(reads, node) && (also == null || claims(also, node));
+    public boolean isActiveInAllRings(NodeId node) {
+        return canOwnPartitions(readRing, node)
+                && (extraWriteRing == null || canOwnPartitions(extraWriteRing, node));
     }
 
-    private static boolean claims(Ring ring, NodeId node) {
-        return ring.member(node).map(Member::claims).orElse(false);
+    private static boolean canOwnPartitions(Ring ring, NodeId node) {
+        return ring.member(node).map(Member::canOwnPartitions).orElse(false);
     }
 
     /** Whether the node is a member by any of the rings. */
     public boolean hasMember(NodeId node) {
-        return reads.member(node).isPresent() || (also != null && also.member(node).isPresent());
+        return readRing.member(node).isPresent()
+                || (extraWriteRing != null && extraWriteRing.member(node).isPresent());
     }
 }

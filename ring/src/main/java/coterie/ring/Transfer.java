@@ -32,17 +32,17 @@ public record Transfer(PartitionId partition, NodeId from, NodeId to) {
         }
         List<Transfer> transfers = new ArrayList<>();
         for (PartitionId partition : before.partitioner().all()) {
-            PreferenceList old = before.preferenceList(partition, n);
-            PreferenceList next = after.preferenceList(partition, n);
-            Deque<NodeId> departing = new ArrayDeque<>(old.primaries());
-            departing.removeIf(next::isPrimary);
-            for (NodeId arriving : next.primaries()) {
-                if (!old.isPrimary(arriving)) {
+            PreferenceList oldList = before.preferenceList(partition, n);
+            PreferenceList newList = after.preferenceList(partition, n);
+            Deque<NodeId> departing = new ArrayDeque<>(oldList.primaries());
+            departing.removeIf(newList::isPrimary);
+            for (NodeId newPrimary : newList.primaries()) {
+                if (!oldList.isPrimary(newPrimary)) {
                     NodeId from =
                             departing.isEmpty()
-                                    ? old.primaries().getFirst()
+                                    ? oldList.primaries().getFirst()
                                     : departing.removeFirst();
-                    transfers.add(new Transfer(partition, from, arriving));
+                    transfers.add(new Transfer(partition, from, newPrimary));
                 }
             }
         }

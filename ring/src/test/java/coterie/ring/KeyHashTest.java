@@ -21,7 +21,7 @@ class KeyHashTest {
         "abc, 44bc2cf5ad770999",
         "Nobody inspects the spammish repetition, fbcea83c8a378bf1"
     })
-    void isXxh64AsPublished(String text, String hash) {
+    void xxh64MatchesPublishedTestVectors(String text, String hash) {
         assertThat(xxh64(ascii(text))).isEqualTo(hash);
     }
 
@@ -36,7 +36,7 @@ class KeyHashTest {
         "14, 8282dcc4994e35c8",
         "222, b641ae8cb691c174"
     })
-    void isXxh64OfTheSanityBuffer(int length, String hash) {
+    void xxh64MatchesReferenceHashesOfTheSanityBuffer(int length, String hash) {
         assertThat(xxh64(Arrays.copyOf(sanityBuffer(), length))).isEqualTo(hash);
     }
 
@@ -47,21 +47,21 @@ class KeyHashTest {
         "a, b, b51b25d68d1338c1",
         "A-bucket.with_64_characters-------------------------------------, k, 734285d92f16b1d6"
     })
-    void neverChangesForAKey(String bucket, String key, String hash) {
+    void keyHashMatchesPinnedValues(String bucket, String key, String hash) {
         assertThat(String.format(Locale.ROOT, "%016x", KeyHash.of(ascii(bucket), ascii(key))))
                 .isEqualTo(hash);
     }
 
     @Test
-    void doesNotDependOnWhereTheInputIsCut() {
+    void hashDoesNotDependOnWhereTheInputIsSplit() {
         Property.forAll(
                 2_000,
                 Gen.bytes(0, 130),
                 bytes -> {
-                    for (int cut = 0; cut <= bytes.length; cut++) {
-                        byte[] head = Arrays.copyOf(bytes, cut);
-                        byte[] tail = Arrays.copyOfRange(bytes, cut, bytes.length);
-                        assertThat(KeyHash.xxh64(head, 0, tail))
+                    for (int splitIndex = 0; splitIndex <= bytes.length; splitIndex++) {
+                        byte[] prefix = Arrays.copyOf(bytes, splitIndex);
+                        byte[] suffix = Arrays.copyOfRange(bytes, splitIndex, bytes.length);
+                        assertThat(KeyHash.xxh64(prefix, 0, suffix))
                                 .isEqualTo(KeyHash.xxh64(bytes, 0, new byte[0]));
                     }
                 });
@@ -102,7 +102,7 @@ class KeyHashTest {
         "~items@, ann/1, de17317026c0b669",
         "orders, ann/1, 2c7a0a3146d54923"
     })
-    void neverChangesForACollection(String bucket, String key, String hash) {
+    void collectionHashMatchesPinnedValues(String bucket, String key, String hash) {
         assertThat(Key.of(bucket, ascii(key)).hash()).isEqualTo(Long.parseUnsignedLong(hash, 16));
     }
 }

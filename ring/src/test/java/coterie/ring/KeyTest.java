@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class KeyTest {
 
     @Test
-    void equalsAnotherOfTheSameBucketAndBytes() {
+    void keysWithSameBucketAndBytesAreEqual() {
         assertThat(key("b", "k")).isEqualTo(key("b", "k")).hasSameHashCodeAs(key("b", "k"));
         assertThat(key("b", "k")).isNotEqualTo(key("b", "l")).isNotEqualTo(key("c", "k"));
     }
@@ -26,12 +26,12 @@ class KeyTest {
     }
 
     @Test
-    void printsEveryByteLegibly() {
+    void toStringPercentEncodesSpecialBytes() {
         assertThat(key("cities", "São Paulo/1")).hasToString("cities/S%C3%A3o%20Paulo%2F1");
     }
 
     @Test
-    void takesTheLongestBucketAndKeyAndNothingBeyond() {
+    void acceptsMaximumLengthsAndRejectsInvalidBucketsAndKeys() {
         String bucket = "b".repeat(Key.MAX_BUCKET_LENGTH);
         assertThat(Key.of(bucket, new byte[Key.MAX_KEY_BYTES]).bucket()).isEqualTo(bucket);
         assertThatIllegalArgumentException()
@@ -48,14 +48,14 @@ class KeyTest {
     }
 
     @Test
-    void theStoresOwnBucketsAreNoneThatAClientCanName() {
+    void internalBucketsAreValidButNotAvailableToClients() {
         String longest = "~" + "b".repeat(Key.MAX_BUCKET_LENGTH - 1);
-        for (String own : new String[] {"~locks", longest}) {
-            assertThat(key(own, "k").bucket()).isEqualTo(own);
-            assertThat(Key.isBucket(own)).isFalse();
+        for (String internalBucket : new String[] {"~locks", longest}) {
+            assertThat(key(internalBucket, "k").bucket()).isEqualTo(internalBucket);
+            assertThat(Key.isClientBucket(internalBucket)).isFalse();
         }
-        for (String none : new String[] {"~", "~~b", "b~", "~/", longest + "b"}) {
-            assertThatIllegalArgumentException().isThrownBy(() -> key(none, "k"));
+        for (String invalidBucket : new String[] {"~", "~~b", "b~", "~/", longest + "b"}) {
+            assertThatIllegalArgumentException().isThrownBy(() -> key(invalidBucket, "k"));
         }
     }
 
@@ -74,9 +74,9 @@ class KeyTest {
     @Test
     void anAtSignMayOnlyEndABucketName() {
         assertThat(List.of("b@", "b".repeat(63) + "@"))
-                .allMatch(Key::isBucket)
-                .noneMatch(Key::isName);
+                .allMatch(Key::isClientBucket)
+                .noneMatch(Key::isValidName);
         assertThat(List.of("@", "@b", "a@b", "b@@", "~b@", "b".repeat(64) + "@"))
-                .noneMatch(Key::isBucket);
+                .noneMatch(Key::isClientBucket);
     }
 }

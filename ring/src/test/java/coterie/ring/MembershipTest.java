@@ -17,12 +17,12 @@ class MembershipTest {
     private static final int PARTITIONS = 16;
 
     /** What is done to a membership, with numbers that pick from what there is. */
-    private record Deed(int kind, int who, int other, int weight) {}
+    private record RandomOperation(int kind, int subjectIndex, int replacementIndex, int weight) {}
 
-    private static final Gen<List<Deed>> deeds =
+    private static final Gen<List<RandomOperation>> operations =
             Gen.lists(
                     random ->
-                            new Deed(
+                            new RandomOperation(
                                     random.nextInt(12),
                                     random.nextInt(100),
                                     random.nextInt(100),
@@ -45,39 +45,62 @@ class MembershipTest {
                         PARTITIONS));
     }
 
-    private static Membership after(Membership now, RingChange change) {
-        return now.propose(change, 1) instanceof RingChangeResult.Accepted accepted
-                ? accepted.next()
-                : now;
+    private static Membership apply(Membership membership, RingChange change) {
+        return membership.propose(change, 1) instanceof RingChangeResult.Accepted accepted
+                ? accepted.newMembership()
+                : membership;
     }
 
-    private static Membership after(Membership now, Deed deed) {
-        NodeId one = now.ring().members().get(deed.who % now.ring().members().size()).id();
-        NodeId other = now.ring().members().get(deed.other % now.ring().members().size()).id();
-        return switch (deed.kind) {
-            case 0, 1 -> after(now, new RingChange.Join(member(1 + deed.who % 12, deed.weight)));
-            case 2 -> after(now, new RingChange.Leave(one, true));
-            case 3 -> after(now, new RingChange.Remove(one, true));
-            case 4 -> after(now, new RingChange.Replace(one, member(1 + deed.other % 12, 1), true));
-            case 5 ->
-                    after(
-                            now,
+    private static Membership apply(Membership membership, RandomOperation operation) {
+        NodeId node =
+                membership
+                        .ring()
+                        .members()
+                        .get(operation.subjectIndex % membership.ring().members().size())
+                        .id();
+        NodeId replacement =
+                membership
+                        .ring()
+                        .members()
+                        .get(operation.replacementIndex % membership.ring().members().size())
+                        .id();
+        return switch (operation.kind) {
+            case 0, 1 ->
+                    apply(
+                            membership,
+                            new RingChange.Join(
+                                    member(1 + operation.subjectIndex % 12, operation.weight)));
+            case 2 -> apply(membership, new RingChange.Leave(node, true));
+            case 3 -> apply(membership, new RingChange.Remove(node, true));
+            case 4 ->
+                    apply(
+                            membership,
                             new RingChange.Replace(
-                                    one, now.ring().member(other).orElseThrow(), false));
-            case 6 -> after(now, new RingChange.Reshape(new Member(one, "z9", deed.weight)));
-            case 8 -> now.goingOnAt(now.epoch().next());
+                                    node, member(1 + operation.replacementIndex % 12, 1), true));
+            case 5 ->
+                    apply(
+                            membership,
+                            new RingChange.Replace(
+                                    node,
+                                    membership.ring().member(replacement).orElseThrow(),
+                                    false));
+            case 6 ->
+                    apply(
+                            membership,
+                            new RingChange.Reshape(new Member(node, "z9", operation.weight)));
+            case 8 -> membership.skipToEpoch(membership.epoch().next());
             case 7 ->
-                    now.cancel() instanceof RingChangeResult.Accepted accepted
-                            ? accepted.next()
-                            : now;
-            default -> now.undertaking() == null ? now : now.advanced();
+                    membership.cancel() instanceof RingChangeResult.Accepted accepted
+                            ? accepted.newMembership()
+                            : membership;
+            default -> membership.pendingChange() == null ? membership : membership.advance();
         };
     }
 
-    private static List<Membership> history(List<Deed> deeds) {
+    private static List<Membership> history(List<RandomOperation> operations) {
         List<Membership> history = new ArrayList<>(List.of(initial(4)));
-        for (Deed deed : deeds) {
-            Membership next = after(history.getLast(), deed);
+        for (RandomOperation operation : operations) {
+            Membership next = apply(history.getLast(), operation);
             if (!next.equals(history.getLast())) {
                 history.add(next);
             }
@@ -89,24 +112,24 @@ class MembershipTest {
     void epochsAreConsecutiveAndAPartitionAlwaysHasDistinctReplicas() {
         Property.forAll(
                 300,
-                deeds,
+                operations,
                 example -> {
                     List<Membership> history = history(example);
                     for (int i = 0; i < history.size(); i++) {
-                        Membership now = history.get(i);
-                        assertThat(now.epoch().value()).isEqualTo(i + 1L);
-                        assertThat(now.topology().epoch()).isEqualTo(now.epoch());
-                        assertCovered(now.topology().reads());
-                        Ring also = now.topology().also();
-                        if (also != null) {
-                            assertCovered(also);
+                        Membership membership = history.get(i);
+                        assertThat(membership.epoch().value()).isEqualTo(i + 1L);
+                        assertThat(membership.topology().epoch()).isEqualTo(membership.epoch());
+                        assertListsContainEachMemberOnce(membership.topology().readRing());
+                        Ring extraWriteRing = membership.topology().extraWriteRing();
+                        if (extraWriteRing != null) {
+                            assertListsContainEachMemberOnce(extraWriteRing);
                         }
                     }
                 });
     }
 
-    private static void assertCovered(Ring ring) {
-        int members = ring.claimingMembers();
+    private static void assertListsContainEachMemberOnce(Ring ring) {
+        int members = ring.nonStandbyCount();
         for (PartitionId partition : ring.partitioner().all()) {
             List<NodeId> all = ring.preferenceList(partition, 3).all();
             assertThat(new HashSet<>(all)).hasSize(members);
@@ -115,151 +138,163 @@ class MembershipTest {
     }
 
     @Test
-    void idsOfThoseWhoHaveGoneAreNeverGivenAgain() {
+    void idsOfFormerMembersAreNeverReused() {
         Property.forAll(
                 300,
-                deeds,
+                operations,
                 example -> {
-                    Set<NodeId> gone = new HashSet<>();
-                    for (Membership now : history(example)) {
-                        gone.addAll(now.former());
-                        assertThat(now.states().keySet()).noneMatch(gone::contains);
-                        assertThat(now.dropping().keySet()).noneMatch(gone::contains);
-                        assertThat(now.former()).containsExactlyInAnyOrderElementsOf(gone);
+                    Set<NodeId> formerMembers = new HashSet<>();
+                    for (Membership membership : history(example)) {
+                        formerMembers.addAll(membership.formerMembers());
+                        assertThat(membership.states().keySet()).noneMatch(formerMembers::contains);
+                        assertThat(membership.pendingDrops().keySet())
+                                .noneMatch(formerMembers::contains);
+                        assertThat(membership.formerMembers())
+                                .containsExactlyInAnyOrderElementsOf(formerMembers);
                     }
                 });
     }
 
     /** The rule on which all else rests, see {@link Topology}. */
     @Test
-    void aStrictReadMeetsEveryStrictWriteOfItsEpochAndOfTheNeighbouringOnes() {
+    void strictReadQuorumIntersectsWriteQuorumsOfSameAndAdjacentEpochs() {
         Property.forAll(
                 60,
-                deeds,
+                operations,
                 example -> {
                     List<Membership> history = history(example);
                     for (int i = 0; i < history.size(); i++) {
                         for (int j = Math.max(0, i - 1); j <= i + 1 && j < history.size(); j++) {
-                            assertMeet(history.get(i).topology(), history.get(j).topology());
+                            assertQuorumsIntersect(
+                                    history.get(i).topology(), history.get(j).topology());
                         }
                     }
                 });
     }
 
-    private static void assertMeet(Topology reading, Topology writing) {
-        for (PartitionId partition : reading.reads().partitioner().all()) {
+    private static void assertQuorumsIntersect(Topology readTopology, Topology writeTopology) {
+        for (PartitionId partition : readTopology.readRing().partitioner().all()) {
             for (int n = 1; n <= 3; n++) {
-                List<NodeId> read = reading.reads().preferenceList(partition, n).primaries();
-                List<PreferenceList> written = writing.writeLists(partition, n);
-                for (int r = 1; r <= read.size(); r++) {
-                    boolean meet = false;
-                    for (PreferenceList list : written) {
-                        meet |= alwaysMeet(read, r, list.primaries(), n + 1 - r);
+                List<NodeId> readReplicas =
+                        readTopology.readRing().preferenceList(partition, n).primaries();
+                List<PreferenceList> writeLists = writeTopology.writePreferenceLists(partition, n);
+                for (int r = 1; r <= readReplicas.size(); r++) {
+                    boolean intersects = false;
+                    for (PreferenceList list : writeLists) {
+                        intersects |= alwaysIntersect(readReplicas, r, list.primaries(), n + 1 - r);
                     }
-                    assertThat(meet).as("%s %s R=%s of %s", read, written, r, n).isTrue();
+                    assertThat(intersects)
+                            .as("%s %s R=%s of %s", readReplicas, writeLists, r, n)
+                            .isTrue();
                 }
             }
         }
     }
 
     /** Whether any R of the one list and any W of the other have a node in common. */
-    private static boolean alwaysMeet(List<NodeId> read, int r, List<NodeId> written, int w) {
-        long common = read.stream().filter(written::contains).count();
-        long avoidedByRead = read.size() - common;
-        long avoidedByWrite = written.size() - common;
-        long minRead = Math.max(0, r - avoidedByRead);
-        long minWritten = Math.max(0, Math.min(w, written.size()) - avoidedByWrite);
-        return minRead + minWritten > common;
+    private static boolean alwaysIntersect(
+            List<NodeId> readReplicas, int r, List<NodeId> writeReplicas, int w) {
+        long common = readReplicas.stream().filter(writeReplicas::contains).count();
+        long readOnlyNodes = readReplicas.size() - common;
+        long writeOnlyNodes = writeReplicas.size() - common;
+        long minCommonInRead = Math.max(0, r - readOnlyNodes);
+        long minCommonInWrite = Math.max(0, Math.min(w, writeReplicas.size()) - writeOnlyNodes);
+        return minCommonInRead + minCommonInWrite > common;
     }
 
     @Test
-    void arrivalsBringEveryNodeWhatItsNewPlaceAsksFor() {
+    void incomingAndOutgoingReplicasTurnOldReplicaSetsIntoNewOnes() {
         Property.forAll(
                 100,
-                deeds,
+                operations,
                 example -> {
-                    for (Membership now : history(example)) {
-                        PendingRingChange change = now.undertaking();
+                    for (Membership membership : history(example)) {
+                        PendingRingChange change = membership.pendingChange();
                         if (change != null) {
-                            assertComplete(now.ring(), change.next());
+                            assertMovesReachTargetRing(membership.ring(), change.targetRing());
                         }
                     }
                 });
     }
 
-    private static void assertComplete(Ring before, Ring after) {
-        List<IncomingReplica> arrivals = IncomingReplica.between(before, after);
+    private static void assertMovesReachTargetRing(Ring before, Ring after) {
+        List<IncomingReplica> incomingReplicas = IncomingReplica.between(before, after);
         for (PartitionId partition : before.partitioner().all()) {
-            for (int copies = 1; copies <= IncomingReplica.PLACES; copies++) {
+            for (int replicaCount = 1;
+                    replicaCount <= IncomingReplica.MAX_REPLICAS;
+                    replicaCount++) {
                 Set<NodeId> holders =
-                        new HashSet<>(before.preferenceList(partition, copies).primaries());
-                for (IncomingReplica arrival : arrivals) {
-                    boolean brings = arrival.place() < copies && copies <= arrival.formerPlace();
-                    if (arrival.partition().equals(partition) && brings) {
-                        assertThat(holders.add(arrival.node())).isTrue();
+                        new HashSet<>(before.preferenceList(partition, replicaCount).primaries());
+                for (IncomingReplica incoming : incomingReplicas) {
+                    boolean acquires =
+                            incoming.position() < replicaCount
+                                    && replicaCount <= incoming.previousPosition();
+                    if (incoming.partition().equals(partition) && acquires) {
+                        assertThat(holders.add(incoming.node())).isTrue();
                     }
                 }
-                for (OutgoingReplica departure : OutgoingReplica.between(before, after)) {
+                for (OutgoingReplica outgoing : OutgoingReplica.between(before, after)) {
                     boolean drops =
-                            departure.formerPlace() < copies && copies <= departure.maxCopies();
-                    if (departure.partition().equals(partition) && drops) {
-                        assertThat(holders.remove(departure.node())).isTrue();
+                            outgoing.previousPosition() < replicaCount
+                                    && replicaCount <= outgoing.maxDroppedReplicaCount();
+                    if (outgoing.partition().equals(partition) && drops) {
+                        assertThat(holders.remove(outgoing.node())).isTrue();
                     }
                 }
                 assertThat(holders)
                         .containsExactlyInAnyOrderElementsOf(
-                                after.preferenceList(partition, copies).primaries());
+                                after.preferenceList(partition, replicaCount).primaries());
             }
         }
     }
 
     @Test
-    void aReplacementTakesExactlyThePartitionsOfTheReplaced() {
+    void replacementTakesExactlyThePartitionsOfTheReplacedMember() {
         Membership before = initial(4);
-        Membership begun = after(before, new RingChange.Replace(id(2), member(9, 0), false));
-        assertThat(begun.states())
+        Membership started = apply(before, new RingChange.Replace(id(2), member(9, 0), false));
+        assertThat(started.states())
                 .containsEntry(id(2), MemberState.LEAVING)
                 .containsEntry(id(9), MemberState.JOINING);
-        Membership after = begun.advanced().advanced();
+        Membership after = started.advance().advance();
         assertThat(after.ring().partitionsOwnedBy(id(9)))
                 .isEqualTo(before.ring().partitionsOwnedBy(id(2)));
-        assertThat(after.former()).containsExactly(id(2));
+        assertThat(after.formerMembers()).containsExactly(id(2));
         assertThat(after.states()).doesNotContainKey(id(2));
     }
 
     @Test
-    void aStandbyJoinsInOneEpochAndHoldsNothing() {
-        Membership after = after(initial(3), new RingChange.Join(member(4, 0)));
+    void standbyJoinsInOneEpochWithoutMovingData() {
+        Membership after = apply(initial(3), new RingChange.Join(member(4, 0)));
         assertThat(after.epoch()).isEqualTo(new Epoch(2));
-        assertThat(after.undertaking()).isNull();
+        assertThat(after.pendingChange()).isNull();
         assertThat(after.states()).containsEntry(id(4), MemberState.STANDBY);
-        assertThat(after.dropping()).isEmpty();
+        assertThat(after.pendingDrops()).isEmpty();
     }
 
     @Test
-    void aStandbyThatLeavesTakesAllStepsSinceItMayKeepHints() {
-        Membership standby = after(initial(3), new RingChange.Join(member(4, 0)));
-        Membership leaving = after(standby, new RingChange.Leave(id(4), false));
+    void leavingStandbyGoesThroughAllStepsBecauseItMayHaveHints() {
+        Membership standby = apply(initial(3), new RingChange.Join(member(4, 0)));
+        Membership leaving = apply(standby, new RingChange.Leave(id(4), false));
         assertThat(leaving.states()).containsEntry(id(4), MemberState.LEAVING);
-        assertThat(leaving.advanced().advanced().former()).containsExactly(id(4));
-        Membership removed = after(standby, new RingChange.Remove(id(4), false));
-        assertThat(removed.former()).as("nobody waits for the dead").containsExactly(id(4));
+        assertThat(leaving.advance().advance().formerMembers()).containsExactly(id(4));
+        Membership removed = apply(standby, new RingChange.Remove(id(4), false));
+        assertThat(removed.formerMembers()).as("nobody waits for the dead").containsExactly(id(4));
     }
 
     @Test
-    void aCancelledChangeWalksBackThroughBegin() {
+    void changeCancelledAfterSwitchRollsBackThroughTheBeginStep() {
         Membership before = initial(3);
-        Membership switched = after(before, new RingChange.Join(member(4, 1))).advanced();
-        assertThat(switched.topology().reads().member(id(4))).isPresent();
+        Membership switched = apply(before, new RingChange.Join(member(4, 1))).advance();
+        assertThat(switched.topology().readRing().member(id(4))).isPresent();
         assertThat(switched.cancel()).isInstanceOf(RingChangeResult.Accepted.class);
-        Membership back = ((RingChangeResult.Accepted) switched.cancel()).next();
-        assertThat(back.topology().reads().member(id(4))).isEmpty();
-        assertThat(back.topology().isChanging()).isTrue();
-        assertThat(back.cancel()).isInstanceOf(RingChangeResult.Rejected.class);
-        Membership undone = back.advanced();
-        assertThat(undone.ring().owners()).isEqualTo(before.ring().owners());
-        assertThat(undone.undertaking()).isNull();
-        assertThat(undone.former()).containsExactly(id(4));
+        Membership cancelling = ((RingChangeResult.Accepted) switched.cancel()).newMembership();
+        assertThat(cancelling.topology().readRing().member(id(4))).isEmpty();
+        assertThat(cancelling.topology().isChanging()).isTrue();
+        assertThat(cancelling.cancel()).isInstanceOf(RingChangeResult.Rejected.class);
+        Membership rolledBack = cancelling.advance();
+        assertThat(rolledBack.ring().owners()).isEqualTo(before.ring().owners());
+        assertThat(rolledBack.pendingChange()).isNull();
+        assertThat(rolledBack.formerMembers()).containsExactly(id(4));
     }
 
     private static void assertRejected(
@@ -277,46 +312,49 @@ class MembershipTest {
     }
 
     @Test
-    void wishesThatDoNotFitAreRejected() {
-        Membership three = initial(3);
+    void invalidOrConflictingChangesAreRejected() {
+        Membership threeNodes = initial(3);
         RingChangeResult.Reason conflict = RingChangeResult.Reason.CONFLICT;
-        assertRejected(three, new RingChange.Join(member(1, 1)), 3, conflict);
+        assertRejected(threeNodes, new RingChange.Join(member(1, 1)), 3, conflict);
         assertRejected(
-                three,
+                threeNodes,
                 new RingChange.Leave(id(9), false),
                 3,
                 RingChangeResult.Reason.UNKNOWN_MEMBER);
-        assertRejected(three, new RingChange.Leave(id(1), false), 3, conflict);
-        assertThat(three.propose(new RingChange.Leave(id(1), true), 3))
+        assertRejected(threeNodes, new RingChange.Leave(id(1), false), 3, conflict);
+        assertThat(threeNodes.propose(new RingChange.Leave(id(1), true), 3))
                 .isInstanceOf(RingChangeResult.Accepted.class);
-        assertThat(three.propose(new RingChange.Leave(id(1), false), 2))
+        assertThat(threeNodes.propose(new RingChange.Leave(id(1), false), 2))
                 .isInstanceOf(RingChangeResult.Accepted.class);
         assertRejected(initial(1), new RingChange.Leave(id(1), true), 1, conflict);
         assertRejected(initial(1), new RingChange.Reshape(member(1, 0)), 1, conflict);
         assertRejected(
-                three,
+                threeNodes,
                 new RingChange.Replace(id(1), member(1, 1), false),
                 3,
                 RingChangeResult.Reason.INVALID);
-        assertRejected(three, new RingChange.Replace(id(1), member(2, 1), false), 3, conflict);
+        assertRejected(threeNodes, new RingChange.Replace(id(1), member(2, 1), false), 3, conflict);
         assertRejected(
-                three,
+                threeNodes,
                 new RingChange.Reshape(member(7, 1)),
                 3,
                 RingChangeResult.Reason.UNKNOWN_MEMBER);
-        Membership changing = after(three, new RingChange.Join(member(4, 1)));
+        Membership changing = apply(threeNodes, new RingChange.Join(member(4, 1)));
         assertRejected(changing, new RingChange.Join(member(5, 1)), 3, conflict);
-        Membership gone = after(three, new RingChange.Remove(id(3), true)).advanced().advanced();
-        assertRejected(gone, new RingChange.Join(member(3, 1)), 1, conflict);
+        Membership afterRemoval =
+                apply(threeNodes, new RingChange.Remove(id(3), true)).advance().advance();
+        assertRejected(afterRemoval, new RingChange.Join(member(3, 1)), 1, conflict);
     }
 
     @Test
-    void thoseWhoHaveSomethingToDropAreKnownUntilTheyHave() {
-        Membership four = initial(4);
-        Membership left = after(four, new RingChange.Join(member(5, 1))).advanced().advanced();
-        assertThat(left.dropping()).isNotEmpty().doesNotContainKey(id(5));
-        NodeId one = left.dropping().firstKey();
-        assertThat(left.dropped(one, left.epoch()).dropping()).doesNotContainKey(one);
-        assertThat(left.dropped(one, four.epoch())).isEqualTo(left);
+    void pendingDropRemainsUntilTheMemberReportsItForTheSameEpoch() {
+        Membership fourNodes = initial(4);
+        Membership afterJoin =
+                apply(fourNodes, new RingChange.Join(member(5, 1))).advance().advance();
+        assertThat(afterJoin.pendingDrops()).isNotEmpty().doesNotContainKey(id(5));
+        NodeId node = afterJoin.pendingDrops().firstKey();
+        assertThat(afterJoin.withDropCompleted(node, afterJoin.epoch()).pendingDrops())
+                .doesNotContainKey(node);
+        assertThat(afterJoin.withDropCompleted(node, fourNodes.epoch())).isEqualTo(afterJoin);
     }
 }

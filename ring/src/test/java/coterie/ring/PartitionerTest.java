@@ -14,17 +14,17 @@ class PartitionerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 64, 4096})
-    void cutsAllHashesIntoAdjoiningRanges(int partitions) {
+    void partitionsCoverTheHashSpaceWithAdjacentRanges(int partitions) {
         Partitioner partitioner = new Partitioner(partitions);
-        long next = 0;
+        long expectedFirstHash = 0;
         for (PartitionId partition : partitioner.all()) {
             HashRange range = partitioner.range(partition);
-            assertThat(range.first()).isEqualTo(next);
+            assertThat(range.first()).isEqualTo(expectedFirstHash);
             assertThat(partitioner.of(range.first())).isSameAs(partition);
             assertThat(partitioner.of(range.last())).isSameAs(partition);
-            next = range.last() + 1;
+            expectedFirstHash = range.last() + 1;
         }
-        assertThat(next).isZero();
+        assertThat(expectedFirstHash).isZero();
         assertThat(partitioner.all()).hasSize(partitions);
     }
 
@@ -42,14 +42,14 @@ class PartitionerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-4, 0, 3, 96, 8192, Integer.MIN_VALUE})
-    void rejectsANumberThatIsNoPowerOfTwoInRange(int partitions) {
+    void rejectsPartitionCountThatIsOutOfRangeOrNotAPowerOfTwo(int partitions) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Partitioner(partitions))
                 .withMessage("partitions " + partitions + " is not a power of two from 1 to 4096");
     }
 
     @Test
-    void rejectsWhatIsNoPartitionOrNoRange() {
+    void rejectsInvalidPartitionIdsAndHashRanges() {
         assertThatIllegalArgumentException().isThrownBy(() -> new PartitionId(4096));
         assertThatIllegalArgumentException().isThrownBy(() -> new PartitionId(-1));
         assertThatExceptionOfType(IndexOutOfBoundsException.class)

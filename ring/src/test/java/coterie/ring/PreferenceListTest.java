@@ -26,40 +26,40 @@ class PreferenceListTest {
     }
 
     @Test
-    void targetsThePrimariesWhenAllIsWell() {
+    void targetsArePrimariesWhenAllNodesAreReachable() {
         assertThat(list.targets(node -> true)).hasToString("[n1, n2, n3]");
     }
 
     @Test
-    void letsEachFallbackStandInForOneUnreachablePrimary() {
+    void eachFallbackReplacesOneUnreachablePrimary() {
         assertThat(targets("n2 n4 n5 n6")).hasToString("[n4(for n1), n2, n5(for n3)]");
         assertThat(targets("n1 n3 n6")).hasToString("[n1, n6(for n2), n3]");
     }
 
     @Test
-    void targetsFewerThanNWhereFallbacksRunOut() {
+    void targetsAreFewerThanNWhenTooFewFallbacksAreReachable() {
         assertThat(targets("n3 n5")).hasToString("[n5(for n1), n3]");
         assertThat(targets("")).isEmpty();
     }
 
     @Test
-    void targetsAsManyReachableNodesAsThereAreUpToNAndNoneTwice() {
+    void targetsAreUpToNDistinctReachableNodes() {
         Gen<List<Boolean>> reachability = Gen.lists(Gen.oneOf(List.of(true, false)), 9, 9);
         Property.forAll(
                 500,
                 reachability,
-                up -> {
+                isReachable -> {
                     for (int n = 1; n <= 9; n++) {
                         PreferenceList preferences = list(9, n);
                         List<Target> targets =
                                 preferences.targets(
-                                        node -> up.get(preferences.all().indexOf(node)));
-                        long reachable = up.stream().filter(Boolean::booleanValue).count();
+                                        node -> isReachable.get(preferences.all().indexOf(node)));
+                        long reachable = isReachable.stream().filter(Boolean::booleanValue).count();
                         assertThat(targets).hasSize((int) Math.min(n, reachable));
                         assertThat(targets).extracting(Target::node).doesNotHaveDuplicates();
                         assertThat(targets)
                                 .extracting(target ->
-                                        target.isPrimary() ? target.node() : target.standsInFor())
+                                        target.isPrimary() ? target.node() : target.fallbackFor())
                                 .isSubsetOf(preferences.primaries())
                                 .doesNotHaveDuplicates();
                     }

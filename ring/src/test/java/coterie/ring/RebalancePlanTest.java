@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class RebalancePlanTest {
 
-    private static final Ring FOUR = Ring.initial(members(4), 64);
+    private static final Ring FOUR_NODE_RING = Ring.initial(members(4), 64);
 
     private static List<Member> members(int count) {
         List<Member> members = new ArrayList<>();
@@ -19,32 +19,35 @@ class RebalancePlanTest {
     }
 
     @Test
-    void theFewestAreThoseThatBalanceAloneAsksFor() {
+    void planReportsActualMovesAndTheMinimumThatBalanceRequires() {
         for (int count = 2; count <= 9; count++) {
             List<Member> next = members(count);
-            RebalancePlan movement = RebalancePlan.between(FOUR, FOUR.next(next), 3);
-            assertThat(movement.fewestPartitions())
-                    .isEqualTo(Spacings.minimumMoves(next, FOUR.owners()));
-            assertThat(movement.partitions())
-                    .isEqualTo(Spacings.moves(FOUR.owners(), FOUR.next(next).owners()))
-                    .isGreaterThanOrEqualTo(movement.fewestPartitions());
+            RebalancePlan plan =
+                    RebalancePlan.between(FOUR_NODE_RING, FOUR_NODE_RING.next(next), 3);
+            assertThat(plan.minMovedPartitions())
+                    .isEqualTo(AssignmentChecks.minimumMoves(next, FOUR_NODE_RING.owners()));
+            assertThat(plan.movedPartitions())
+                    .isEqualTo(
+                            AssignmentChecks.moves(
+                                    FOUR_NODE_RING.owners(), FOUR_NODE_RING.next(next).owners()))
+                    .isGreaterThanOrEqualTo(plan.minMovedPartitions());
         }
     }
 
     @Test
-    void whoTakesAPlaceTakesWhatIsOwnedThereAndNoMore() {
+    void replacementMovesOnlyThePartitionsOfTheReplacedMember() {
         NodeId n2 = new NodeId("n2");
-        Ring next = FOUR.replacing(n2, Member.of(new NodeId("n5")));
-        RebalancePlan movement = RebalancePlan.between(FOUR, next, 3);
-        assertThat(movement.partitions())
-                .isEqualTo(movement.fewestPartitions())
-                .isEqualTo(FOUR.partitionsOwnedBy(n2).size());
-        assertThat(movement.copies()).allMatch(copy -> copy.from().equals(n2));
+        Ring next = FOUR_NODE_RING.replacing(n2, Member.of(new NodeId("n5")));
+        RebalancePlan plan = RebalancePlan.between(FOUR_NODE_RING, next, 3);
+        assertThat(plan.movedPartitions())
+                .isEqualTo(plan.minMovedPartitions())
+                .isEqualTo(FOUR_NODE_RING.partitionsOwnedBy(n2).size());
+        assertThat(plan.transfers()).allMatch(transfer -> transfer.from().equals(n2));
     }
 
     @Test
-    void betweenARingAndItselfNothingMoves() {
-        assertThat(RebalancePlan.between(FOUR, FOUR, 3))
+    void planIsEmptyForIdenticalRings() {
+        assertThat(RebalancePlan.between(FOUR_NODE_RING, FOUR_NODE_RING, 3))
                 .isEqualTo(new RebalancePlan(List.of(), 0, 0));
     }
 }

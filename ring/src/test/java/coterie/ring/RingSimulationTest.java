@@ -15,7 +15,7 @@ class RingSimulationTest {
     private static final int REPLICAS = 3;
 
     @Test
-    void balancesAThousandMembersAndMovesLittle() {
+    void thousandMemberRingStaysBalancedWithFewMovesPerChange() {
         List<Member> members =
                 new ArrayList<>(
                         IntStream.range(0, MEMBERS).mapToObj(RingSimulationTest::member).toList());
@@ -28,28 +28,30 @@ class RingSimulationTest {
                 members.remove(97 * i);
             }
             Ring next = ring.next(members);
-            int minimum = Spacings.minimumMoves(members, owners(ring));
-            int moves = Spacings.moves(owners(ring), owners(next));
+            int minimum = AssignmentChecks.minimumMoves(members, owners(ring));
+            int moves = AssignmentChecks.moves(owners(ring), owners(next));
             print(
                     i % 2 == 0 ? "join" : "leave",
                     next,
                     moves,
                     Transfer.between(ring, next, REPLICAS).size());
-            assertThat(Spacings.balanced(members, owners(next))).isTrue();
-            assertThat(Spacings.crowdedByZone(members, owners(next))).isZero();
-            assertThat(moves).isLessThanOrEqualTo(minimum + Claim.slackToSpace(minimum, 0));
+            assertThat(AssignmentChecks.isBalanced(members, owners(next))).isTrue();
+            assertThat(AssignmentChecks.windowsWithRepeatedZone(members, owners(next))).isZero();
+            assertThat(moves)
+                    .isLessThanOrEqualTo(
+                            minimum + PartitionAssigner.extraMovesForSpacing(minimum, 0));
             ring = next;
         }
     }
 
-    private static void print(String what, Ring ring, int moves, int transfers) {
+    private static void print(String label, Ring ring, int moves, int transfers) {
         int[] owned =
                 ring.members().stream()
                         .mapToInt(member -> ring.partitionsOwnedBy(member.id()).size())
                         .toArray();
         System.out.printf(
                 "%-8s %d members own %d to %d of %d partitions; %d changed owner, %d replicas were made%n",
-                what,
+                label,
                 owned.length,
                 IntStream.of(owned).min().orElseThrow(),
                 IntStream.of(owned).max().orElseThrow(),

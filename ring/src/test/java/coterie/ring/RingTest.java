@@ -19,7 +19,7 @@ class RingTest {
     private static final NodeId N1 = new NodeId("n1");
 
     @Test
-    void foundsThreeNodesAndSixtyFourPartitionsLikeThis() {
+    void initialRingOfThreeNodesMatchesPinnedAssignment() {
         Ring ring = Ring.initial(members(3), 64);
 
         assertThat(
@@ -38,10 +38,10 @@ class RingTest {
     }
 
     @Test
-    void isTheSameWhateverTheOrderOfItsMembers() {
+    void initialRingDoesNotDependOnMemberOrder() {
         Property.forAll(
                 200,
-                Histories.members(12, 5, 3),
+                MembershipHistories.members(12, 5, 3),
                 members -> {
                     List<Member> shuffled = new ArrayList<>(members);
                     Collections.shuffle(shuffled, new Random(members.size()));
@@ -52,7 +52,7 @@ class RingTest {
     }
 
     @Test
-    void knowsItsMembersAndWhatTheyOwn() {
+    void ringReportsItsMembersAndTheirPartitions() {
         Ring ring = Ring.initial(members(3).reversed(), 16);
 
         assertThat(ring.members()).isEqualTo(members(3));
@@ -66,7 +66,7 @@ class RingTest {
     }
 
     @Test
-    void takesTheNextEpochWithEachChange() {
+    void eachChangeIncrementsTheEpoch() {
         Ring ring = Ring.initial(members(3), 64).next(members(4));
 
         assertThat(ring.epoch()).isEqualTo(new Epoch(2));
@@ -75,17 +75,20 @@ class RingTest {
     }
 
     @Test
-    void prefersEachClaimantOnceInAnOrderThatDoesNotDependOnN() {
+    void preferenceListHasEachNonStandbyOnceInTheSameOrderForAnyN() {
         Property.forAll(
                 100,
                 rings(),
                 ring -> {
-                    List<NodeId> claimants =
-                            ring.members().stream().filter(Member::claims).map(Member::id).toList();
+                    List<NodeId> nonStandbys =
+                            ring.members().stream()
+                                    .filter(Member::canOwnPartitions)
+                                    .map(Member::id)
+                                    .toList();
                     for (PartitionId partition : ring.partitioner().all()) {
                         List<NodeId> all = ring.preferenceList(partition, 1).all();
-                        assertThat(all).containsExactlyInAnyOrderElementsOf(claimants);
-                        for (int n = 1; n <= claimants.size() + 1; n++) {
+                        assertThat(all).containsExactlyInAnyOrderElementsOf(nonStandbys);
+                        for (int n = 1; n <= nonStandbys.size() + 1; n++) {
                             PreferenceList list = ring.preferenceList(partition, n);
                             assertThat(list.all()).isEqualTo(all);
                             assertThat(list.primaries())
@@ -98,7 +101,7 @@ class RingTest {
     }
 
     @Test
-    void prefersOneOwnerOfEachZoneBeforeASecondOfAny() {
+    void preferenceListCoversEveryZoneBeforeRepeatingOne() {
         Property.forAll(
                 100,
                 rings(),
@@ -118,37 +121,37 @@ class RingTest {
     }
 
     @Test
-    void walksClockwiseWhereThereIsOneZone() {
+    void preferenceListFollowsRingOrderWithASingleZone() {
         Ring ring = Ring.initial(members(9), 64);
         for (PartitionId partition : ring.partitioner().all()) {
-            List<NodeId> walk =
+            List<NodeId> ringOrder =
                     IntStream.range(0, 64)
                             .mapToObj(step ->
                                     ring.owner(PartitionId.of((partition.value() + step) % 64)))
                             .distinct()
                             .toList();
-            assertThat(ring.preferenceList(partition, 3).all()).isEqualTo(walk);
+            assertThat(ring.preferenceList(partition, 3).all()).isEqualTo(ringOrder);
         }
     }
 
     @Test
-    void spreadsThoseWhoOwnNothingOverTheEndsOfTheLists() {
+    void membersWithoutPartitionsRotateAtTheEndOfPreferenceLists() {
         Ring ring = Ring.initial(members(20), 16);
-        List<NodeId> idle =
+        List<NodeId> nonOwners =
                 ring.members().stream()
                         .map(Member::id)
                         .filter(node -> ring.partitionsOwnedBy(node).isEmpty())
                         .toList();
-        assertThat(idle).hasSize(4);
+        assertThat(nonOwners).hasSize(4);
         assertThat(
                         ring.partitioner().all().stream()
                                 .map(partition -> ring.preferenceList(partition, 3).all().get(16))
                                 .distinct())
-                .containsExactlyInAnyOrderElementsOf(idle);
+                .containsExactlyInAnyOrderElementsOf(nonOwners);
     }
 
     @Test
-    void givesTheSameListAgainWithoutMakingIt() {
+    void preferenceListsAreCached() {
         Ring ring = Ring.initial(members(5), 64);
         assertThat(ring.preferenceList(PartitionId.of(7), 3))
                 .isSameAs(ring.preferenceList(PartitionId.of(7), 3));
@@ -157,7 +160,7 @@ class RingTest {
     }
 
     @Test
-    void leavesStandbysOutOfEveryList() {
+    void standbysAreExcludedFromPreferenceLists() {
         List<Member> members = new ArrayList<>(members(3));
         members.add(new Member(new NodeId("n4"), Member.DEFAULT_ZONE, 0));
         Ring ring = Ring.initial(members, 64);
@@ -169,7 +172,7 @@ class RingTest {
     }
 
     @Test
-    void rejectsWhatCannotBeARing() {
+    void rejectsInvalidMembersPartitionsAndReplicaCounts() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Ring.initial(List.of(), 64))
                 .withMessage("a ring needs at least one member with a weight above 0");
@@ -187,7 +190,7 @@ class RingTest {
     }
 
     private static Gen<Ring> rings() {
-        return Histories.members(14, 5, 3).map(members -> Ring.initial(members, 32));
+        return MembershipHistories.members(14, 5, 3).map(members -> Ring.initial(members, 32));
     }
 
     private static String zone(Ring ring, NodeId node) {

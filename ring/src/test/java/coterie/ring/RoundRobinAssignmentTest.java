@@ -11,30 +11,35 @@ import org.junit.jupiter.api.Test;
 class RoundRobinAssignmentTest {
 
     @Test
-    void isSpacedWheneverTheQuotasAllowIt() {
-        Gen<List<Member>> members = Histories.members(12, 7, 4);
+    void nearbyPartitionsHaveDistinctZonesOrOwnersWheneverQuotasAllow() {
+        Gen<List<Member>> memberLists = MembershipHistories.members(12, 7, 4);
         Property.forAll(
                 3_000,
-                members,
-                dealtTo -> {
+                memberLists,
+                members -> {
                     for (int partitions = 1; partitions <= 64; partitions *= 2) {
-                        Claimants claimants = Claimants.among(dealtTo);
+                        Claimants claimants = Claimants.from(members);
                         Quotas quotas =
                                 new Quotas(
                                         claimants,
                                         partitions,
                                         new int[claimants.count()],
-                                        Claim.SPACING);
+                                        PartitionAssigner.SPACING);
                         List<NodeId> owners =
                                 claimants.ids(
                                         new RoundRobinAssignment(claimants, quotas, partitions)
-                                                .owners(Claim.SPACING));
+                                                .owners(PartitionAssigner.SPACING));
 
-                        assertThat(Spacings.balanced(dealtTo, owners)).isTrue();
-                        switch (quotas.attainable()) {
+                        assertThat(AssignmentChecks.isBalanced(members, owners)).isTrue();
+                        switch (quotas.attainableSpacing()) {
                             case ZONES ->
-                                    assertThat(Spacings.crowdedByZone(dealtTo, owners)).isZero();
-                            case OWNERS -> assertThat(Spacings.crowdedByOwner(owners)).isZero();
+                                    assertThat(
+                                                    AssignmentChecks.windowsWithRepeatedZone(
+                                                            members, owners))
+                                            .isZero();
+                            case OWNERS ->
+                                    assertThat(AssignmentChecks.windowsWithRepeatedOwner(owners))
+                                            .isZero();
                             case NEITHER -> {}
                         }
                     }

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 class TransferTest {
 
     @Test
-    void bringsEveryPartitionToItsNewPrimariesFromOldOnes() {
+    void transfersCopyEachPartitionFromOldPrimariesToNewPrimaries() {
         Property.forAll(
                 40,
-                Histories.histories(3),
+                MembershipHistories.histories(3),
                 history -> {
                     Ring before = Ring.initial(history.steps().getFirst(), history.partitions());
                     for (List<Member> members :
@@ -24,11 +24,11 @@ class TransferTest {
                         Ring after = before.next(members);
                         List<Transfer> transfers = Transfer.between(before, after, 3);
                         for (PartitionId partition : before.partitioner().all()) {
-                            PreferenceList old = before.preferenceList(partition, 3);
-                            Set<NodeId> holders = new HashSet<>(old.primaries());
+                            PreferenceList oldList = before.preferenceList(partition, 3);
+                            Set<NodeId> holders = new HashSet<>(oldList.primaries());
                             for (Transfer transfer : transfers) {
                                 if (transfer.partition().equals(partition)) {
-                                    assertThat(old.isPrimary(transfer.from())).isTrue();
+                                    assertThat(oldList.isPrimary(transfer.from())).isTrue();
                                     assertThat(holders.add(transfer.to())).isTrue();
                                 }
                             }
@@ -62,7 +62,7 @@ class TransferTest {
     }
 
     @Test
-    void rejectsRingsOfDifferentPartitions() {
+    void rejectsRingsWithDifferentPartitionCounts() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() ->
                         Transfer.between(

@@ -32,20 +32,21 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
         List<String> warnings = new ArrayList<>();
         Certificates.Source tls = settings.security().tls();
         if (identity != null && tls != null) {
-            Certificates read =
+            Certificates certificates =
                     values.file(Setting.TLS_CERT, _ -> Certificates.read(tls, identity.id()));
-            if (read != null && read.expiry().isBefore(Instant.now())) {
+            if (certificates != null && certificates.expiry().isBefore(Instant.now())) {
                 warnings.add(
                         tls.httpCert()
                                 + " expired at "
-                                + read.expiry()
+                                + certificates.expiry()
                                 + ", so clients will reject it");
             }
         }
-        boolean isGuarded = sources.has(Setting.TLS_CERT) || sources.has(Setting.SECRET_FILE);
-        if (identity != null && !isGuarded && !settings.security().isInsecure()) {
-            checkUnguarded(values, identity, Setting.HTTP, warnings);
-            checkUnguarded(
+        boolean hasPeerAuthentication =
+                sources.has(Setting.TLS_CERT) || sources.has(Setting.SECRET_FILE);
+        if (identity != null && !hasPeerAuthentication && !settings.security().isInsecure()) {
+            checkUnprotectedAddress(values, identity, Setting.HTTP, warnings);
+            checkUnprotectedAddress(
                     values,
                     identity,
                     sources.has(Setting.PEER) ? Setting.PEER : Setting.CLUSTER,
@@ -55,17 +56,17 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
             warnings.add(
                     "peers are accepted with weaker or no authentication until --rollout is require");
         }
-        sources.rejectMistakes();
+        sources.throwIfInvalid();
         return new Configuration(Objects.requireNonNull(identity), settings, warnings);
     }
 
-    private static void checkUnguarded(
+    private static void checkUnprotectedAddress(
             SettingValues values, NodeIdentity identity, Setting setting, List<String> warnings) {
         HostPort address = setting == Setting.HTTP ? identity.http() : identity.peer();
         if (!isExposed(address)) {
             return;
         }
-        if (LockedDirectory.isOfFirstRelease(identity.data())) {
+        if (LockedDirectory.isFromFirstRelease(identity.dataDirectory())) {
             warnings.add(
                     address
                             + " is not on loopback and has neither TLS nor a secret, so anybody can"

@@ -14,22 +14,23 @@ import org.jspecify.annotations.Nullable;
  * A node's id, addresses and data directory, and the cluster that it bootstraps or joins. The state
  * in the data directory takes precedence over these settings.
  *
- * @param data the data directory
+ * @param dataDirectory the data directory
  * @param http the address on which it listens for clients; port 0 lets the system choose
  * @param peer the address on which it listens for peers
  * @param advertiseHttp advertised instead of {@code http}, or null for the bound address
  * @param advertisePeer advertised instead of {@code peer}, or null for the bound address
- * @param cluster the peer addresses of all initial members, including this node; empty if not given
+ * @param initialMembers the peer addresses of all initial members, including this node; empty if
+ *     not given
  * @param join how it joins a running cluster, or null if it does not
  */
 public record NodeIdentity(
         NodeId id,
-        Path data,
+        Path dataDirectory,
         HostPort http,
         HostPort peer,
         @Nullable HostPort advertiseHttp,
         @Nullable HostPort advertisePeer,
-        SortedMap<NodeId, HostPort> cluster,
+        SortedMap<NodeId, HostPort> initialMembers,
         @Nullable Join join,
         String zone) {
 
@@ -43,7 +44,7 @@ public record NodeIdentity(
     public record Join(HostPort contact, boolean standby, @Nullable NodeId replaces) {}
 
     public NodeIdentity {
-        cluster = Collections.unmodifiableSortedMap(new TreeMap<>(cluster));
+        initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
     }
 
     /**
@@ -53,29 +54,35 @@ public record NodeIdentity(
      */
     public static NodeIdentity from(SettingSources sources) {
         NodeIdentity identity = read(new SettingValues(sources));
-        sources.rejectMistakes();
+        sources.throwIfInvalid();
         return Objects.requireNonNull(identity);
     }
 
     /** Null where a mistake was noted that leaves it open who the node is. */
     static @Nullable NodeIdentity read(SettingValues values) {
         SettingSources sources = values.sources();
-        NodeId id = sources.attempt(() -> id(sources, Setting.ID, required(sources, Setting.ID)));
-        Path data =
-                sources.attempt(() -> required(sources, Setting.DATA)) == null
+        NodeId id = sources.tryRead(() -> id(sources, Setting.ID, required(sources, Setting.ID)));
+        Path dataDirectory =
+                sources.tryRead(() -> required(sources, Setting.DATA)) == null
                         ? null
                         : values.path(Setting.DATA);
-        SortedMap<NodeId, HostPort> cluster = sources.attempt(() -> cluster(sources));
-        HostPort own = id == null || cluster == null ? null : cluster.get(id);
-        if (own == null && id != null && cluster != null && !cluster.isEmpty()) {
+        SortedMap<NodeId, HostPort> initialMembers =
+                sources.tryRead(() -> parseInitialMembers(sources));
+        HostPort addressInCluster =
+                id == null || initialMembers == null ? null : initialMembers.get(id);
+        if (addressInCluster == null
+                && id != null
+                && initialMembers != null
+                && !initialMembers.isEmpty()) {
             values.reject(Setting.CLUSTER, "does not name this node, " + id);
         }
         Join join = join(values);
-        HostPort heard = sources.has(Setting.PEER) ? address(values, Setting.PEER) : own;
+        HostPort peerListenAddress =
+                sources.has(Setting.PEER) ? address(values, Setting.PEER) : addressInCluster;
         if (!sources.has(Setting.PEER) && !sources.has(Setting.CLUSTER)) {
-            values.reject(Setting.PEER, "is missing: " + Setting.PEER.meaning());
+            values.reject(Setting.PEER, "is missing: " + Setting.PEER.description());
         }
-        if (join != null && heard != null && heard.port() == 0) {
+        if (join != null && peerListenAddress != null && peerListenAddress.port() == 0) {
             values.reject(
                     Setting.PEER,
                     "has port 0, so other nodes could not find it; give a fixed port");
@@ -83,36 +90,57 @@ public record NodeIdentity(
         HostPort http = address(values, Setting.HTTP);
         HostPort advertisePeer = address(values, Setting.ADVERTISE_PEER);
         HostPort advertiseHttp = address(values, Setting.ADVERTISE_HTTP);
-        String zone = sources.attempt(() -> required(sources, Setting.ZONE));
+        String zone = sources.tryRead(() -> required(sources, Setting.ZONE));
         if (zone != null && zone.length() > Member.MAX_ZONE_LENGTH) {
             values.reject(
                     Setting.ZONE, "does not have 1 to " + Member.MAX_ZONE_LENGTH + " characters");
         }
         if (id == null
-                || data == null
-                || cluster == null
-                || heard == null
+                || dataDirectory == null
+                || initialMembers == null
+                || peerListenAddress == null
                 || http == null
                 || zone == null) {
             return null;
         }
         return new NodeIdentity(
-                        id, data, http, heard, advertiseHttp, advertisePeer, cluster, join, zone)
-                .servedAt(http.port());
+                        id,
+                        dataDirectory,
+                        http,
+                        peerListenAddress,
+                        advertiseHttp,
+                        advertisePeer,
+                        initialMembers,
+                        join,
+                        zone)
+                .withHttpPort(http.port());
     }
 
     /**
      * The same, but for the port where it serves clients. Who serves them at every address is found
      * where its peers find it, unless it says else.
      */
-    public NodeIdentity servedAt(int port) {
-        HostPort served = new HostPort(http.host(), port);
-        HostPort found = advertisePeer != null ? advertisePeer : cluster.getOrDefault(id, peer);
-        HostPort told = advertiseHttp;
-        if (told == null && served.isEverywhere() && port != 0 && !found.isEverywhere()) {
-            told = new HostPort(found.host(), port);
+    public NodeIdentity withHttpPort(int port) {
+        HostPort httpAddress = new HostPort(http.host(), port);
+        HostPort publicPeerAddress =
+                advertisePeer != null ? advertisePeer : initialMembers.getOrDefault(id, peer);
+        HostPort advertisedHttp = advertiseHttp;
+        if (advertisedHttp == null
+                && httpAddress.isWildcard()
+                && port != 0
+                && !publicPeerAddress.isWildcard()) {
+            advertisedHttp = new HostPort(publicPeerAddress.host(), port);
         }
-        return new NodeIdentity(id, data, served, peer, told, advertisePeer, cluster, join, zone);
+        return new NodeIdentity(
+                id,
+                dataDirectory,
+                httpAddress,
+                peer,
+                advertisedHttp,
+                advertisePeer,
+                initialMembers,
+                join,
+                zone);
     }
 
     private static @Nullable Join join(SettingValues values) {
@@ -122,7 +150,7 @@ public record NodeIdentity(
         NodeId replaces =
                 replaced == null
                         ? null
-                        : sources.attempt(() -> id(sources, Setting.REPLACE, replaced.strip()));
+                        : sources.tryRead(() -> id(sources, Setting.REPLACE, replaced.strip()));
         HostPort contact = address(values, Setting.JOIN);
         if (!sources.has(Setting.JOIN) && (standby || replaces != null)) {
             values.reject(standby ? Setting.STANDBY : Setting.REPLACE, "requires --join");
@@ -138,7 +166,7 @@ public record NodeIdentity(
     private static String required(SettingSources sources, Setting setting) {
         String text = sources.text(setting);
         if (text == null || text.isBlank()) {
-            throw sources.invalid(setting, "is missing: " + setting.meaning());
+            throw sources.invalid(setting, "is missing: " + setting.description());
         }
         return text.strip();
     }
@@ -161,26 +189,26 @@ public record NodeIdentity(
         }
     }
 
-    private static SortedMap<NodeId, HostPort> cluster(SettingSources sources) {
-        SortedMap<NodeId, HostPort> cluster = new TreeMap<>();
+    private static SortedMap<NodeId, HostPort> parseInitialMembers(SettingSources sources) {
+        SortedMap<NodeId, HostPort> initialMembers = new TreeMap<>();
         if (!sources.has(Setting.CLUSTER)) {
-            return cluster;
+            return initialMembers;
         }
         for (String part : required(sources, Setting.CLUSTER).split(",", -1)) {
-            int equals = part.indexOf('=');
-            if (equals < 0) {
+            int equalsIndex = part.indexOf('=');
+            if (equalsIndex < 0) {
                 throw sources.invalid(
                         Setting.CLUSTER, "has '" + part + "', which is not ID=HOST:PORT");
             }
-            NodeId id = id(sources, Setting.CLUSTER, part.substring(0, equals).strip());
+            NodeId id = id(sources, Setting.CLUSTER, part.substring(0, equalsIndex).strip());
             HostPort address;
             try {
-                address = HostPort.parse(part.substring(equals + 1).strip());
+                address = HostPort.parse(part.substring(equalsIndex + 1).strip());
             } catch (IllegalArgumentException e) {
                 throw sources.invalid(
                         Setting.CLUSTER,
                         "has '"
-                                + part.substring(equals + 1)
+                                + part.substring(equalsIndex + 1)
                                 + "', which is not HOST:PORT; an IPv6 address goes in brackets");
             }
             if (address.port() == 0) {
@@ -190,10 +218,10 @@ public record NodeIdentity(
                                 + id
                                 + ", so other nodes could not find it; give a fixed port");
             }
-            if (cluster.put(id, address) != null) {
+            if (initialMembers.put(id, address) != null) {
                 throw sources.invalid(Setting.CLUSTER, "names " + id + " twice");
             }
         }
-        return cluster;
+        return initialMembers;
     }
 }

@@ -44,7 +44,7 @@ public record SecuritySettings(
                 Objects.requireNonNullElse(
                         values.file(Setting.SECRET_FILE, Secrets::read), Secrets.NONE),
                 PeerAuthenticator.Rollout.valueOf(
-                        values.word(Setting.ROLLOUT).toUpperCase(Locale.ROOT)),
+                        values.choice(Setting.ROLLOUT).toUpperCase(Locale.ROOT)),
                 Objects.requireNonNullElse(
                         values.file(Setting.ROOT_TOKEN_FILE, Secrets::read), Secrets.NONE),
                 Objects.requireNonNullElse(
@@ -54,16 +54,16 @@ public record SecuritySettings(
     }
 
     private static Certificates.@Nullable Source tls(SettingValues values) {
-        boolean allowsOlder = values.word(Setting.TLS_MIN_VERSION).equals("1.2");
-        List<Setting> needed = List.of(Setting.TLS_CERT, Setting.TLS_KEY, Setting.TLS_CA);
+        boolean allowsTls12 = values.choice(Setting.TLS_MIN_VERSION).equals("1.2");
+        List<Setting> required = List.of(Setting.TLS_CERT, Setting.TLS_KEY, Setting.TLS_CA);
         if (Stream.of(Setting.TLS_CLIENT_CA, Setting.TLS_HTTP_CERT, Setting.TLS_HTTP_KEY)
                         .anyMatch(values.sources()::has)
-                || needed.stream().anyMatch(values.sources()::has)) {
-            needed.stream()
-                    .filter(one -> !values.sources().has(one))
-                    .forEach(one ->
+                || required.stream().anyMatch(values.sources()::has)) {
+            required.stream()
+                    .filter(setting -> !values.sources().has(setting))
+                    .forEach(setting ->
                             values.reject(
-                                    one, "is missing: TLS needs tls.cert, tls.key and tls.ca"));
+                                    setting, "is missing: TLS needs tls.cert, tls.key and tls.ca"));
         }
         Path cert = certificates(values, Setting.TLS_CERT);
         Path key = key(values, Setting.TLS_KEY, cert);
@@ -86,7 +86,7 @@ public record SecuritySettings(
                         httpCert == null || httpKey == null ? cert : httpCert,
                         httpCert == null || httpKey == null ? key : httpKey,
                         clientCa,
-                        allowsOlder ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3"));
+                        allowsTls12 ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3"));
     }
 
     private static @Nullable Path key(SettingValues values, Setting setting, @Nullable Path cert) {
@@ -96,7 +96,7 @@ public record SecuritySettings(
                     var _ =
                             cert == null
                                     ? Files.size(file)
-                                    : Pem.keys(Pem.certificates(cert), file);
+                                    : Pem.keyManagers(Pem.certificates(cert), file);
                     return file;
                 });
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public enum Setting {
     ID("id", Topic.NODE, Range.NODE_ID, "the id of this node: 1 to 32 of a-z, 0-9 and -"),
-    DATA("data", Topic.NODE, Range.words("a directory"), "the data directory of this node"),
+    DATA("data", Topic.NODE, Range.describedAs("a directory"), "the data directory of this node"),
     HTTP(
             "http",
             Topic.NODE,
@@ -26,14 +26,18 @@ public enum Setting {
     CLUSTER(
             "cluster",
             Topic.MEMBERSHIP,
-            Range.words("`ID=HOST:PORT,…`"),
+            Range.describedAs("`ID=HOST:PORT,…`"),
             "the peer addresses of all initial members: n1=HOST:PORT,n2=HOST:PORT,…"),
     JOIN(
             "join",
             Topic.MEMBERSHIP,
             Range.ADDRESS,
             "the peer address of any member of a running cluster to join"),
-    STANDBY("standby", Topic.MEMBERSHIP, Range.OFF, "whether to join without partitions"),
+    STANDBY(
+            "standby",
+            Topic.MEMBERSHIP,
+            Range.BOOLEAN_DEFAULT_FALSE,
+            "whether to join without partitions"),
     REPLACE(
             "replace",
             Topic.MEMBERSHIP,
@@ -42,7 +46,8 @@ public enum Setting {
     ZONE(
             "zone",
             Topic.NODE,
-            Range.words("1 to " + Member.MAX_ZONE_LENGTH + " characters").withDefault("default"),
+            Range.describedAs("1 to " + Member.MAX_ZONE_LENGTH + " characters")
+                    .withDefault("default"),
             "the rack or site of this node; replicas are spread across zones"),
     ADVERTISE_HTTP(
             "advertise-http",
@@ -68,7 +73,7 @@ public enum Setting {
     STORAGE_SYNC_INTERVAL(
             "storage.sync-interval",
             Topic.STORAGE,
-            Range.times("1ms").withDefault("200ms"),
+            Range.durations("1ms").withDefault("200ms"),
             "the time between syncs when storage.durability is async"),
     STORAGE_SHARDS(
             "storage.shards",
@@ -95,12 +100,12 @@ public enum Setting {
             "connections.idle-timeout",
             Topic.LIMITS,
             // A request may take 60 s, and its connection is silent meanwhile.
-            Range.times("61s", "1d").withDefault("2m"),
+            Range.durations("61s", "1d").withDefault("2m"),
             "how long a client connection may be idle before it is closed, from 61s to 24h"),
     SLOW_TIMEOUT(
             "connections.slow-timeout",
             Topic.LIMITS,
-            Range.times("1s", "1h").withDefault("30s"),
+            Range.durations("1s", "1h").withDefault("30s"),
             "the timeout for a request's headers, and for each 4 KiB of its body"),
     LIMITS_CONNECTIONS(
             "limits.connections",
@@ -137,17 +142,17 @@ public enum Setting {
     PROBE_INTERVAL(
             "failure-detector.probe-interval",
             Topic.FAILURES,
-            Range.times("10ms").withDefault("1s"),
+            Range.durations("10ms").withDefault("1s"),
             "the time between failure detector probes"),
     HINTS_ENABLED(
             "hints.enabled",
             Topic.REPAIR,
-            Range.ON,
+            Range.BOOLEAN_DEFAULT_TRUE,
             "whether to use hinted handoff for writes to unreachable members"),
     HINTS_MAX_AGE(
             "hints.max-age",
             Topic.REPAIR,
-            Range.times("1s").withDefault("3h"),
+            Range.durations("1s").withDefault("3h"),
             "how long to keep a hint that did not count towards W"),
     HINTS_MAX_BYTES(
             "hints.max-bytes",
@@ -157,12 +162,12 @@ public enum Setting {
     ANTI_ENTROPY_ENABLED(
             "anti-entropy.enabled",
             Topic.REPAIR,
-            Range.ON,
+            Range.BOOLEAN_DEFAULT_TRUE,
             "whether to run periodic anti-entropy repair"),
     ANTI_ENTROPY_INTERVAL(
             "anti-entropy.interval",
             Topic.REPAIR,
-            Range.times("1s").withDefault("10m"),
+            Range.durations("1s").withDefault("10m"),
             "the time between the starts of two anti-entropy rounds"),
     TOMBSTONES_MIN_AGE(
             "tombstones.min-age",
@@ -172,18 +177,18 @@ public enum Setting {
     RING_LEASE(
             "ring.lease",
             Topic.FAILURES,
-            Range.times("1s").withDefault("10s"),
+            Range.durations("1s").withDefault("10s"),
             "how long an isolated member continues to serve strict requests; "
                     + "the value of the metadata leader applies to the whole cluster"),
     CONSENSUS_VOTERS(
             "consensus.voters",
             Topic.MEMBERSHIP,
-            Range.GROUP_SIZE.withDefault("5"),
+            Range.PAXOS_GROUP_SIZE.withDefault("5"),
             "the maximum number of members that vote in the metadata log: 3, 5 or 7"),
     STRONG_COPIES(
             "strong.copies",
             Topic.MEMBERSHIP,
-            Range.GROUP_SIZE.withDefault("3"),
+            Range.PAXOS_GROUP_SIZE.withDefault("3"),
             "the number of replicas of each strong key: 3, 5 or 7, fixed at bootstrap"),
     BACKGROUND_BUDGET(
             "background.budget",
@@ -244,13 +249,13 @@ public enum Setting {
     LOCAL_HOSTS(
             "connections.local-hosts-only",
             Topic.SECURITY,
-            Range.OFF,
+            Range.BOOLEAN_DEFAULT_FALSE,
             "whether to reject public names in the Host header, against DNS rebinding; true for"
                     + " dev"),
     INSECURE(
             "insecure",
             Topic.SECURITY,
-            Range.OFF,
+            Range.BOOLEAN_DEFAULT_FALSE,
             "whether to listen beyond loopback with neither TLS nor a secret"),
     LOG_LEVEL(
             "log.level",
@@ -265,13 +270,13 @@ public enum Setting {
     LOG_AUDIT_FILE(
             "log.audit-file",
             Topic.OPERATION,
-            Range.words("a file"),
+            Range.describedAs("a file"),
             "a file for the audit log, in addition to standard error; rotated daily and kept for"
                     + " 400 days"),
     TRACES_ENDPOINT(
             "traces.endpoint",
             Topic.OPERATION,
-            Range.words("a URL"),
+            Range.describedAs("a URL"),
             "the OTLP/HTTP endpoint for traces, such as http://127.0.0.1:4318/v1/traces"),
     TRACES_PERCENT(
             "traces.percent",
@@ -281,13 +286,13 @@ public enum Setting {
     DYNAMODB_ECHO_OPTIONS(
             "dynamodb.echo-options",
             Topic.OPERATION,
-            Range.OFF,
+            Range.BOOLEAN_DEFAULT_FALSE,
             "whether to accept and echo the encryption and recovery options of DynamoDB tables,"
                     + " which have no effect; true for dev"),
     UPGRADE_HOLD(
             "upgrade.hold",
             Topic.OPERATION,
-            Range.OFF,
+            Range.BOOLEAN_DEFAULT_FALSE,
             "whether to keep an upgrade from becoming final, so that it can be rolled back");
 
     /** The category under which the help text lists a setting. */
@@ -321,13 +326,13 @@ public enum Setting {
     @SuppressWarnings("ImmutableEnumChecker") // its list and its predicate never change
     private final Range range;
 
-    private final String meaning;
+    private final String description;
 
-    Setting(String key, Topic topic, Range range, String meaning) {
+    Setting(String key, Topic topic, Range range, String description) {
         this.key = key;
         this.topic = topic;
         this.range = range;
-        this.meaning = meaning;
+        this.description = description;
     }
 
     /** The name in files, nested by its dots, and behind {@code --} in flags. */
@@ -341,8 +346,8 @@ public enum Setting {
     }
 
     /** The value where nobody sets it, or null where there is none or it depends. */
-    public @Nullable String standard() {
-        return range.standard();
+    public @Nullable String defaultValue() {
+        return range.defaultValue();
     }
 
     /** The allowed values. */
@@ -351,12 +356,12 @@ public enum Setting {
     }
 
     /** What it means, in a line. */
-    public String meaning() {
-        return meaning;
+    public String description() {
+        return description;
     }
 
     /** The name in the environment. */
-    public String variable() {
+    public String environmentVariable() {
         return ENVIRONMENT_PREFIX
                 + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
     }
@@ -372,17 +377,18 @@ public enum Setting {
     }
 
     /** Whether it is true or false, so that its flag needs no value. */
-    public boolean isSwitch() {
-        return range.equals(Range.ON) || range.equals(Range.OFF);
+    public boolean isBoolean() {
+        return range.equals(Range.BOOLEAN_DEFAULT_TRUE)
+                || range.equals(Range.BOOLEAN_DEFAULT_FALSE);
     }
 
     /** Whether any word may be its value, and means itself: a name, a directory, an address. */
     boolean isText() {
-        return (isOfOneNode() || topic == Topic.SECURITY) && !isSwitch();
+        return (isNodeSpecific() || topic == Topic.SECURITY) && !isBoolean();
     }
 
     /** Whether the setting says who one node is, so that it makes no sense for a whole cluster. */
-    public boolean isOfOneNode() {
+    public boolean isNodeSpecific() {
         return compareTo(PARTITIONS) < 0;
     }
 }

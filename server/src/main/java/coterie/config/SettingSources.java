@@ -32,8 +32,8 @@ public final class SettingSources {
                     "COTERIE_FENCE",
                     "COTERIE_WATCHDOG");
 
-    private final Map<Setting, Given> given = new EnumMap<>(Setting.class);
-    private final Set<String> mistakes = new LinkedHashSet<>();
+    private final Map<Setting, RawValue> rawValues = new EnumMap<>(Setting.class);
+    private final Set<String> errors = new LinkedHashSet<>();
     private final Set<String> fileWarnings = new LinkedHashSet<>();
 
     /**
@@ -42,7 +42,7 @@ public final class SettingSources {
      * @param text the value
      * @param origin its source, for messages
      */
-    record Given(String text, String origin) {}
+    record RawValue(String text, String origin) {}
 
     /**
      * Takes in a YAML file, or standard input for {@code -}. Call it before the others.
@@ -55,11 +55,11 @@ public final class SettingSources {
     }
 
     void set(Setting setting, String text, String origin) {
-        given.put(setting, new Given(text, origin));
+        rawValues.put(setting, new RawValue(text, origin));
     }
 
     void unset(Setting setting) {
-        given.remove(setting);
+        rawValues.remove(setting);
     }
 
     void warn(String warning) {
@@ -84,18 +84,20 @@ public final class SettingSources {
                         return;
                     }
                     for (Setting setting : Setting.values()) {
-                        if (setting.variable().equals(variable)) {
-                            given.put(setting, new Given(text, variable));
+                        if (setting.environmentVariable().equals(variable)) {
+                            rawValues.put(setting, new RawValue(text, variable));
                             return;
                         }
                     }
-                    List<String> known =
-                            Arrays.stream(Setting.values()).map(Setting::variable).toList();
+                    List<String> knownNames =
+                            Arrays.stream(Setting.values())
+                                    .map(Setting::environmentVariable)
+                                    .toList();
                     warnings.accept(
                             "the environment variable "
                                     + variable
                                     + " is not a setting; did you mean "
-                                    + NameSuggester.to(variable, known)
+                                    + NameSuggester.nearest(variable, knownNames)
                                     + "?");
                 });
         return this;
@@ -103,79 +105,81 @@ public final class SettingSources {
 
     /** Takes in a flag's value. */
     public SettingSources flag(Setting setting, String text) {
-        given.put(setting, new Given(text, "--" + setting.key()));
+        rawValues.put(setting, new RawValue(text, "--" + setting.key()));
         return this;
     }
 
     /** Notes a mistake and goes on, so that all are told at once. */
-    void note(InvalidSettingException mistake) {
-        mistakes.add(String.valueOf(mistake.getMessage()));
+    void recordError(InvalidSettingException error) {
+        errors.add(String.valueOf(error.getMessage()));
     }
 
     /** What is read, or null where it has a mistake, which is noted. */
-    <T> @Nullable T attempt(Supplier<@Nullable T> read) {
+    <T> @Nullable T tryRead(Supplier<@Nullable T> read) {
         try {
             return read.get();
-        } catch (InvalidSettingException mistake) {
-            note(mistake);
+        } catch (InvalidSettingException error) {
+            recordError(error);
             return null;
         }
     }
 
     /** Throws all mistakes that were noted, a line each. */
-    void rejectMistakes() {
-        if (!mistakes.isEmpty()) {
-            throw new InvalidSettingException(String.join("\n", mistakes));
+    void throwIfInvalid() {
+        if (!errors.isEmpty()) {
+            throw new InvalidSettingException(String.join("\n", errors));
         }
     }
 
     /** Where the setting's value comes from. */
     public String origin(Setting setting) {
-        Given value = given.get(setting);
+        RawValue value = rawValues.get(setting);
         return value == null ? "default" : value.origin();
     }
 
     /** The value given last, or the default, or null. */
     public @Nullable String text(Setting setting) {
-        Given value = given.get(setting);
-        return value != null ? value.text() : setting.standard();
+        RawValue value = rawValues.get(setting);
+        return value != null ? value.text() : setting.defaultValue();
     }
 
     /** Whether anybody set it. */
     public boolean has(Setting setting) {
-        return given.containsKey(setting);
+        return rawValues.containsKey(setting);
     }
 
     /** An error about a setting's value, naming where it came from. */
-    InvalidSettingException invalid(Setting setting, String why) {
-        Given value = given.get(setting);
+    InvalidSettingException invalid(Setting setting, String reason) {
+        RawValue value = rawValues.get(setting);
         String origin =
                 value == null || value.origin().equals("--" + setting.key())
                         ? "--" + setting.key()
                         : setting.key() + " (from " + value.origin() + ")";
         return new InvalidSettingException(
-                value == null ? origin + " " + why : origin + " '" + value.text() + "' " + why);
+                value == null
+                        ? origin + " " + reason
+                        : origin + " '" + value.text() + "' " + reason);
     }
 
     /** The error for a name that is no setting. */
     static InvalidSettingException unknown(String name, String origin) {
-        List<String> known = Arrays.stream(Setting.values()).map(Setting::key).toList();
+        List<String> knownNames = Arrays.stream(Setting.values()).map(Setting::key).toList();
         return new InvalidSettingException(
                 "unknown setting '"
                         + name
                         + "' in "
                         + origin
                         + "; did you mean "
-                        + NameSuggester.to(name, known)
+                        + NameSuggester.nearest(name, knownNames)
                         + "?");
     }
 
     /** The known flag that is nearest to an unknown one. */
-    public static String nearestFlag(String flag, List<String> others) {
-        List<String> known = new ArrayList<>(others);
+    public static String nearestFlag(String flag, List<String> otherFlags) {
+        List<String> knownNames = new ArrayList<>(otherFlags);
         for (Setting setting : Setting.values()) {
-            known.add("--" + setting.key());
+            knownNames.add("--" + setting.key());
         }
-        return NameSuggester.to(flag, known);
+        return NameSuggester.nearest(flag, knownNames);
     }
 }

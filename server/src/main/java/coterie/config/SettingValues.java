@@ -22,25 +22,25 @@ record SettingValues(SettingSources sources) {
         T read(Path file) throws IOException;
     }
 
-    void reject(Setting setting, String why) {
-        sources.note(sources.invalid(setting, why));
+    void reject(Setting setting, String reason) {
+        sources.recordError(sources.invalid(setting, reason));
     }
 
     private String text(Setting setting) {
         return Objects.requireNonNull(sources.text(setting));
     }
 
-    String word(Setting setting) {
+    String choice(Setting setting) {
         List<String> allowed = setting.range().choices();
         if (allowed.contains(text(setting))) {
             return text(setting);
         }
         reject(setting, "is neither " + String.join(" nor ", allowed));
-        return Objects.requireNonNull(setting.standard());
+        return Objects.requireNonNull(setting.defaultValue());
     }
 
     boolean isTrue(Setting setting) {
-        return word(setting).equals("true");
+        return choice(setting).equals("true");
     }
 
     int number(Setting setting) {
@@ -48,7 +48,7 @@ record SettingValues(SettingSources sources) {
     }
 
     long bytes(Setting setting) {
-        return quantity(setting, Quantities::bytes);
+        return quantity(setting, Quantities::parseBytes);
     }
 
     /** Empty for {@code auto}. */
@@ -58,27 +58,27 @@ record SettingValues(SettingSources sources) {
                 : OptionalLong.of(bytes(setting));
     }
 
-    Duration time(Setting setting) {
+    Duration duration(Setting setting) {
         return Duration.ofMillis(quantity(setting, Range::millis));
     }
 
     private long quantity(Setting setting, ToLongFunction<String> parser) {
         Range range = setting.range();
-        String outside = "is out of range: it must be " + range.plain();
+        String outOfRange = "is out of range: it must be " + range.plainText();
         try {
             long quantity = parser.applyAsLong(text(setting));
-            if (quantity >= range.least()
-                    && quantity <= range.most()
-                    && range.rule().test(quantity)) {
+            if (quantity >= range.min() && quantity <= range.max() && range.rule().test(quantity)) {
                 return quantity;
             }
-            reject(setting, outside);
+            reject(setting, outOfRange);
         } catch (IllegalArgumentException e) {
             reject(
                     setting,
-                    e instanceof NumberFormatException ? outside : String.valueOf(e.getMessage()));
+                    e instanceof NumberFormatException
+                            ? outOfRange
+                            : String.valueOf(e.getMessage()));
         }
-        return range.least();
+        return range.min();
     }
 
     /** Null where none is given. */

@@ -23,8 +23,8 @@ import java.util.OptionalLong;
  *     Hints#maxAge}
  * @param ringLease how long an isolated member may serve strict requests
  * @param voters the number of voters in the metadata log: 3, 5 or 7
- * @param strongCopies the number of replicas of a strong key, unless the cluster metadata already
- *     has one
+ * @param strongReplicaCount the number of replicas of a strong key, unless the cluster metadata
+ *     already has one
  * @param backgroundBytesPerSecond the rate limit of repair and transfers, or empty to adapt it to
  *     the load
  */
@@ -39,14 +39,14 @@ public record Settings(
         Duration tombstonesMinAge,
         Duration ringLease,
         int voters,
-        int strongCopies,
+        int strongReplicaCount,
         OptionalLong backgroundBytesPerSecond,
         SecuritySettings security,
         TelemetrySettings telemetry,
         boolean echoesTableOptions,
-        boolean holdsUpgrade) {
+        boolean defersUpgradeFinalization) {
 
-    private static final long SIBLINGS_SIZE_FACTOR = 10;
+    private static final long SIBLINGS_TO_VALUE_SIZE_LIMIT_RATIO = 10;
 
     /** When an acknowledged write becomes durable. */
     public enum Durability {
@@ -94,11 +94,13 @@ public record Settings(
     public record AntiEntropy(boolean enabled, Duration interval) {}
 
     /** What the roles of a node with so many shards go by. */
-    public NodeSettings forNode(int shards) {
+    public NodeSettings toNodeSettings(int shards) {
         return new NodeSettings(
-                new SiblingLimits(limits.siblings(), SIBLINGS_SIZE_FACTOR * limits.valueBytes()),
+                new SiblingLimits(
+                        limits.siblings(),
+                        SIBLINGS_TO_VALUE_SIZE_LIMIT_RATIO * limits.valueBytes()),
                 probeInterval.toNanos(),
-                NodeSettings.DEFAULT.requestsInFlight(),
+                NodeSettings.DEFAULT.maxRequestsInFlight(),
                 clients.bytes(),
                 new HintSettings(hints.enabled(), hints.maxAge().toMillis()),
                 new RepairSettings(
@@ -123,7 +125,7 @@ public record Settings(
      */
     public static Settings from(SettingSources sources) {
         Settings settings = read(new SettingValues(sources));
-        sources.rejectMistakes();
+        sources.throwIfInvalid();
         return settings;
     }
 
@@ -131,10 +133,10 @@ public record Settings(
         Hints hints =
                 new Hints(
                         values.isTrue(Setting.HINTS_ENABLED),
-                        values.time(Setting.HINTS_MAX_AGE),
+                        values.duration(Setting.HINTS_MAX_AGE),
                         values.bytes(Setting.HINTS_MAX_BYTES));
-        Duration tombstones = values.time(Setting.TOMBSTONES_MIN_AGE);
-        if (tombstones.compareTo(hints.maxAge()) <= 0) {
+        Duration tombstonesMinAge = values.duration(Setting.TOMBSTONES_MIN_AGE);
+        if (tombstonesMinAge.compareTo(hints.maxAge()) <= 0) {
             values.reject(
                     Setting.TOMBSTONES_MIN_AGE,
                     "must be above hints.max-age, which is "
@@ -146,13 +148,13 @@ public record Settings(
                 storage(values),
                 new Limits(valueBytes, values.number(Setting.LIMITS_SIBLINGS)),
                 clients(values, valueBytes),
-                values.time(Setting.PROBE_INTERVAL),
+                values.duration(Setting.PROBE_INTERVAL),
                 hints,
                 new AntiEntropy(
                         values.isTrue(Setting.ANTI_ENTROPY_ENABLED),
-                        values.time(Setting.ANTI_ENTROPY_INTERVAL)),
-                tombstones,
-                values.time(Setting.RING_LEASE),
+                        values.duration(Setting.ANTI_ENTROPY_INTERVAL)),
+                tombstonesMinAge,
+                values.duration(Setting.RING_LEASE),
                 values.number(Setting.CONSENSUS_VOTERS),
                 values.number(Setting.STRONG_COPIES),
                 values.bytesOrAuto(Setting.BACKGROUND_BUDGET),
@@ -164,10 +166,10 @@ public record Settings(
 
     private static Storage storage(SettingValues values) {
         return new Storage(
-                values.word(Setting.STORAGE_DURABILITY).equals("sync")
+                values.choice(Setting.STORAGE_DURABILITY).equals("sync")
                         ? Durability.SYNC
                         : Durability.ASYNC,
-                values.time(Setting.STORAGE_SYNC_INTERVAL),
+                values.duration(Setting.STORAGE_SYNC_INTERVAL),
                 values.sources().has(Setting.STORAGE_SHARDS)
                         ? OptionalInt.of(values.number(Setting.STORAGE_SHARDS))
                         : OptionalInt.empty(),
@@ -175,16 +177,16 @@ public record Settings(
     }
 
     private static ClientLimits clients(SettingValues values, int valueBytes) {
-        long auto = Math.max(4L * valueBytes, Runtime.getRuntime().maxMemory() / 4);
+        long defaultByteLimit = Math.max(4L * valueBytes, Runtime.getRuntime().maxMemory() / 4);
         return new ClientLimits(
                 values.number(Setting.LIMITS_CONNECTIONS),
                 values.number(Setting.LIMITS_REQUESTS),
                 values.number(Setting.LIMITS_WATCHERS),
-                values.bytesOrAuto(Setting.LIMITS_BYTES).orElse(auto),
+                values.bytesOrAuto(Setting.LIMITS_BYTES).orElse(defaultByteLimit),
                 values.number(Setting.LIMITS_CLIENT_PERCENT),
                 values.number(Setting.LIMITS_LISTING_KEYS),
-                values.time(Setting.SLOW_TIMEOUT),
-                values.time(Setting.IDLE_TIMEOUT));
+                values.duration(Setting.SLOW_TIMEOUT),
+                values.duration(Setting.IDLE_TIMEOUT));
     }
 
     private static TelemetrySettings telemetry(SettingValues values) {
@@ -195,8 +197,8 @@ public record Settings(
                     "is not an http:// or https:// URL with a host, port and path");
         }
         return new TelemetrySettings(
-                values.word(Setting.LOG_LEVEL),
-                values.word(Setting.LOG_FORMAT).equals("json"),
+                values.choice(Setting.LOG_LEVEL),
+                values.choice(Setting.LOG_FORMAT).equals("json"),
                 values.path(Setting.LOG_AUDIT_FILE),
                 traces,
                 values.number(Setting.TRACES_PERCENT),

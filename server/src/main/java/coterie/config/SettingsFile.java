@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 final class SettingsFile {
 
     /** Top-level names with this prefix only hold anchors, as in Docker Compose. */
-    private static final String EXTENSION = "x-";
+    private static final String EXTENSION_PREFIX = "x-";
 
     private static final Pattern SHELL_SYNTAX = Pattern.compile("^~/|\\$[{(A-Z]|\\{\\{");
 
     private final SettingSources sources;
-    private final Map<Setting, Entry> seen = new EnumMap<>(Setting.class);
+    private final Map<Setting, Entry> previousEntries = new EnumMap<>(Setting.class);
 
     private SettingsFile(SettingSources sources) {
         this.sources = sources;
@@ -41,16 +41,16 @@ final class SettingsFile {
         for (Entry entry : mapping.entries()) {
             String name = prefix + entry.key();
             Setting setting = Setting.named(name);
-            boolean isDefault = isMerged || entry.isMerged();
-            if (name.startsWith(EXTENSION)) {
+            boolean isFromMergeKey = isMerged || entry.isMerged();
+            if (name.startsWith(EXTENSION_PREFIX)) {
                 continue;
             }
             if (setting != null) {
-                set(setting, new Entry(name, entry.value(), entry.origin(), isDefault));
+                set(setting, new Entry(name, entry.value(), entry.origin(), isFromMergeKey));
             } else if (entry.value() instanceof Mapping section && prefix.isEmpty()) {
-                read(name + ".", section, isDefault);
+                read(name + ".", section, isFromMergeKey);
             } else if (!isEmptySection(name, entry.value())) {
-                sources.note(SettingSources.unknown(name, entry.origin()));
+                sources.recordError(SettingSources.unknown(name, entry.origin()));
             }
         }
     }
@@ -67,36 +67,38 @@ final class SettingsFile {
     }
 
     private void set(Setting setting, Entry entry) {
-        String place = entry.key() + " in " + entry.origin();
-        Entry earlier = seen.put(setting, entry);
+        String location = entry.key() + " in " + entry.origin();
+        Entry earlier = previousEntries.put(setting, entry);
         if (earlier != null && !earlier.isMerged()) {
-            sources.warn(place + " overrides its value in " + earlier.origin() + "; remove one");
+            sources.warn(location + " overrides its value in " + earlier.origin() + "; remove one");
         }
         boolean isNull = entry.value() instanceof Scalar scalar && scalar.isNull();
         // A template that lost a file name must not leave the node unprotected.
         if (isNull && setting.topic() != Setting.Topic.SECURITY) {
             if (entry.value() instanceof Scalar scalar && scalar.text().isEmpty()) {
-                sources.warn(place + " has no value, so its default is used");
+                sources.warn(location + " has no value, so its default is used");
             }
             sources.unset(setting);
             return;
         }
-        String text = isNull ? null : text(setting, entry.value(), place);
+        String text = isNull ? null : text(setting, entry.value(), location);
         if (text == null) {
-            sources.note(
+            sources.recordError(
                     new InvalidSettingException(
-                            place + " has no single value: it must be " + setting.range().plain()));
+                            location
+                                    + " has no single value: it must be "
+                                    + setting.range().plainText()));
             return;
         }
         if (SHELL_SYNTAX.matcher(text).find()) {
-            sources.warn(place + " is used as written: '~' and variables are not expanded");
+            sources.warn(location + " is used as written: '~' and variables are not expanded");
         } else if (text.matches("[“”„‘’].*[“”‘’]")) {
-            sources.warn(place + " includes its typographic quotes; YAML's quotes are \" and '");
+            sources.warn(location + " includes its typographic quotes; YAML's quotes are \" and '");
         }
         sources.set(setting, text, entry.origin());
     }
 
-    private @Nullable String text(Setting setting, Value value, String place) {
+    private @Nullable String text(Setting setting, Value value, String location) {
         if (setting == Setting.CLUSTER) {
             return members(value);
         }
@@ -105,21 +107,24 @@ final class SettingsFile {
         }
         String text = scalar.text().strip();
         String alias = scalar.alias();
-        if (setting == Setting.DATA && alias != null && !isInUse(text) && isInUse(alias)) {
+        if (setting == Setting.DATA
+                && alias != null
+                && !isDataDirectory(text)
+                && isDataDirectory(alias)) {
             sources.warn(
                     "%s stays '%s', where an earlier version put the data; move that directory to %s"
-                            .formatted(place, alias, text));
+                            .formatted(location, alias, text));
             return alias;
         }
         // YAML makes something else of the zone 'no' and of the id '007'.
-        if (!scalar.isTyped() || setting.isText()) {
+        if (!scalar.allowsTypeConversion() || setting.isText()) {
             return text;
         }
-        return setting.isSwitch() ? bool(text) : number(text, place);
+        return setting.isBoolean() ? bool(text) : number(text, location);
     }
 
     /** Versions up to 0.2.0 took an alias's name for its value. */
-    private static boolean isInUse(String directory) {
+    private static boolean isDataDirectory(String directory) {
         return directory.indexOf('\0') < 0 && Files.exists(Path.of(directory, "coterie.folder"));
     }
 
@@ -132,12 +137,13 @@ final class SettingsFile {
     }
 
     /** The decimal form of a number of YAML 1.1 or 1.2; any other text stays as it is. */
-    private String number(String text, String place) {
+    private String number(String text, String location) {
         String digits = text.replace("_", "").replaceFirst("^\\+", "");
         if (digits.matches("0[0-7]+")) {
             BigInteger octal = new BigInteger(digits, 8);
             if (!octal.equals(new BigInteger(digits))) {
-                sources.warn(place + " is read as octal, " + octal + "; remove its leading zero");
+                sources.warn(
+                        location + " is read as octal, " + octal + "; remove its leading zero");
             }
             return octal.toString();
         }

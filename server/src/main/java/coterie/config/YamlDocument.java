@@ -41,13 +41,14 @@ final class YamlDocument {
     sealed interface Value {}
 
     /**
-     * @param isTyped whether YAML may read it as a number, a boolean or null
+     * @param allowsTypeConversion whether YAML may read it as a number, a boolean or null
      * @param alias the name by which it was referred to, or null
      */
-    record Scalar(String text, boolean isTyped, @Nullable String alias) implements Value {
+    record Scalar(String text, boolean allowsTypeConversion, @Nullable String alias)
+            implements Value {
 
         boolean isNull() {
-            return isTyped && text.matches("|~|null|Null|NULL");
+            return allowsTypeConversion && text.matches("|~|null|Null|NULL");
         }
     }
 
@@ -77,18 +78,18 @@ final class YamlDocument {
      * @throws InvalidSettingException if the file cannot be read as a YAML mapping
      */
     static Mapping read(Path path, Consumer<String> warnings) {
-        boolean isInput = path.toString().equals("-");
-        String file = isInput ? "(standard input)" : path.toString();
+        boolean isStdin = path.toString().equals("-");
+        String file = isStdin ? "(standard input)" : path.toString();
         StringWriter text = new StringWriter();
         try (Reader in =
                 new UnicodeReader(
-                        isInput
+                        isStdin
                                 ? new ByteArrayInputStream(System.in.readAllBytes())
                                 : Files.newInputStream(path))) {
             in.transferTo(text);
             // Concatenated files have byte order marks in the middle.
-            String unmarked = text.toString().replaceAll("(?m)^\uFEFF", "");
-            return new YamlDocument(file, unmarked, warnings).root();
+            String withoutBoms = text.toString().replaceAll("(?m)^\uFEFF", "");
+            return new YamlDocument(file, withoutBoms, warnings).root();
         } catch (IOException e) {
             throw invalid(file + " cannot be read: " + FileProblem.reason(e));
         } catch (MarkedYAMLException e) {
@@ -113,18 +114,18 @@ final class YamlDocument {
 
     private Mapping root() {
         parser.getEvent();
-        if (!skips(Event.ID.DocumentStart)) {
+        if (!consumeIf(Event.ID.DocumentStart)) {
             return new Mapping(List.of());
         }
         Value root = value(0);
         if (!(root instanceof Mapping) && !(root instanceof Scalar empty && empty.isNull())) {
             throw invalid(file + " is not a mapping of names to values, such as 'id: n1'");
         }
-        warnOfTheRest();
+        warnAboutTrailingContent();
         return root instanceof Mapping mapping ? mapping : new Mapping(List.of());
     }
 
-    private void warnOfTheRest() {
+    private void warnAboutTrailingContent() {
         try {
             for (Event event = parser.getEvent();
                     !event.is(Event.ID.StreamEnd);
@@ -139,12 +140,12 @@ final class YamlDocument {
                 }
             }
         } catch (YAMLException e) {
-            String rest =
+            String location =
                     e instanceof MarkedYAMLException marked
                             ? file + ":" + (marked.getProblemMark().getLine() + 1)
                             : file + " has invalid characters: they";
             warnings.accept(
-                    rest
+                    location
                             + " and all later lines are ignored, because they are not part of the"
                             + " first YAML document; check the indentation, and remove any '---'"
                             + " or '...' above");
@@ -163,11 +164,11 @@ final class YamlDocument {
         if (event instanceof ScalarEvent scalar) {
             String tag = scalar.getTag();
             checkTag(event, tag);
-            boolean isTyped =
+            boolean allowsTypeConversion =
                     tag == null
                             ? scalar.isPlain()
                             : tag.startsWith(Tag.PREFIX) && !tag.equals(Tag.STR.getValue());
-            value = new Scalar(scalar.getValue(), isTyped, null);
+            value = new Scalar(scalar.getValue(), allowsTypeConversion, null);
         } else {
             checkTag(event, ((CollectionStartEvent) event).getTag());
             value = event.is(Event.ID.MappingStart) ? mapping(depth + 1) : sequence(depth + 1);
@@ -188,7 +189,7 @@ final class YamlDocument {
             return new Scalar(name, false, null);
         }
         return value instanceof Scalar scalar
-                ? new Scalar(scalar.text(), scalar.isTyped(), name)
+                ? new Scalar(scalar.text(), scalar.allowsTypeConversion(), name)
                 : value;
     }
 
@@ -206,30 +207,30 @@ final class YamlDocument {
 
     private Sequence sequence(int depth) {
         List<Value> items = new ArrayList<>();
-        while (!skips(Event.ID.SequenceEnd)) {
+        while (!consumeIf(Event.ID.SequenceEnd)) {
             items.add(value(depth));
         }
         return new Sequence(items);
     }
 
     private Mapping mapping(int depth) {
-        List<Entry> own = new ArrayList<>();
+        List<Entry> explicit = new ArrayList<>();
         List<Entry> merged = new ArrayList<>();
-        while (!skips(Event.ID.MappingEnd)) {
+        while (!consumeIf(Event.ID.MappingEnd)) {
             String origin = origin(parser.peekEvent());
             if (!(value(depth) instanceof Scalar key)) {
                 throw invalid(origin + " has a list or mapping in place of a name");
             }
             Value value = value(depth);
-            if (key.isTyped() && key.text().equals("<<")) {
+            if (key.allowsTypeConversion() && key.text().equals("<<")) {
                 merge(value, origin, merged);
             } else {
-                own.add(new Entry(key.text(), value, origin, false));
+                explicit.add(new Entry(key.text(), value, origin, false));
             }
         }
         Set<String> keys = new HashSet<>();
-        own.forEach(entry -> keys.add(entry.key()));
-        List<Entry> entries = new ArrayList<>(own);
+        explicit.forEach(entry -> keys.add(entry.key()));
+        List<Entry> entries = new ArrayList<>(explicit);
         for (Entry entry : merged) {
             if (keys.add(entry.key())) {
                 entries.addFirst(new Entry(entry.key(), entry.value(), entry.origin(), true));
@@ -248,7 +249,7 @@ final class YamlDocument {
         }
     }
 
-    private boolean skips(Event.ID id) {
+    private boolean consumeIf(Event.ID id) {
         return parser.checkEvent(id) && parser.getEvent() != null;
     }
 

@@ -23,10 +23,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcceptNotifyingTransport extends NioTransport implements Transport {
 
-    private static final AttributeKey<Consumer<Channel>> WATCHER =
+    private static final AttributeKey<Consumer<Channel>> ACCEPT_LISTENER =
             AttributeKey.valueOf("coterie.watcher");
 
-    private final ChannelGroup listening = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
+    private final ChannelGroup serverChannels =
+            new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
     /** Those of a Vert.x that {@link EventLoops} has made. */
     static AcceptNotifyingTransport of(Vertx vertx) {
@@ -37,11 +38,11 @@ final class AcceptNotifyingTransport extends NioTransport implements Transport {
      * The watcher is told on the connection's event loop, before anything is read. A socket that is
      * bound later, to the same port of another address, is not watched.
      */
-    void watch(int port, Consumer<Channel> watcher) {
-        for (Channel socket : listening) {
-            if (socket.localAddress() instanceof InetSocketAddress bound
-                    && bound.getPort() == port) {
-                socket.attr(WATCHER).set(watcher);
+    void setAcceptListener(int port, Consumer<Channel> listener) {
+        for (Channel socket : serverChannels) {
+            if (socket.localAddress() instanceof InetSocketAddress address
+                    && address.getPort() == port) {
+                socket.attr(ACCEPT_LISTENER).set(listener);
             }
         }
     }
@@ -53,16 +54,16 @@ final class AcceptNotifyingTransport extends NioTransport implements Transport {
                 new ChannelInboundHandlerAdapter() {
                     @Override
                     public void handlerAdded(ChannelHandlerContext socket) {
-                        listening.add(socket.channel());
+                        serverChannels.add(socket.channel());
                     }
 
                     @Override
-                    public void channelRead(ChannelHandlerContext socket, Object accepted) {
-                        Consumer<Channel> watcher = socket.channel().attr(WATCHER).get();
-                        if (watcher != null) {
-                            ((Channel) accepted).pipeline().addLast(new AcceptNotifier(watcher));
+                    public void channelRead(ChannelHandlerContext socket, Object connection) {
+                        Consumer<Channel> listener = socket.channel().attr(ACCEPT_LISTENER).get();
+                        if (listener != null) {
+                            ((Channel) connection).pipeline().addLast(new AcceptNotifier(listener));
                         }
-                        socket.fireChannelRead(accepted);
+                        socket.fireChannelRead(connection);
                     }
                 });
     }
@@ -70,15 +71,15 @@ final class AcceptNotifyingTransport extends NioTransport implements Transport {
     /** Notifies the watcher once Vert.x has set up the connection. */
     private static final class AcceptNotifier extends ChannelInboundHandlerAdapter {
 
-        private final Consumer<Channel> watcher;
+        private final Consumer<Channel> listener;
 
-        AcceptNotifier(Consumer<Channel> watcher) {
-            this.watcher = watcher;
+        AcceptNotifier(Consumer<Channel> listener) {
+            this.listener = listener;
         }
 
         @Override
         public void channelActive(ChannelHandlerContext context) {
-            watcher.accept(context.channel());
+            listener.accept(context.channel());
             context.fireChannelActive().pipeline().remove(this);
         }
     }

@@ -18,26 +18,28 @@ import org.slf4j.LoggerFactory;
  * last start. Neither is sufficient alone: {@code --cluster} may still be the list from bootstrap,
  * and the listen address may be unreachable for other nodes.
  *
- * @param listens the listen address
- * @param listed the node's address in the list of initial members, or null if there is none
- * @param found the advertised address
+ * @param listen the listen address
+ * @param inClusterOption the node's address in the list of initial members, or null if there is
+ *     none
+ * @param advertised the advertised address
  */
-record AdvertisedAddress(HostPort listens, @Nullable HostPort listed, HostPort found) {
+record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, HostPort advertised) {
 
     private static final Logger LOG = LoggerFactory.getLogger(AdvertisedAddress.class);
 
     /** Finds out where it is found now, and writes down what that rests on. */
-    static MemberAddress of(NodeIdentity identity, MetadataLogFile.Content known, DurableFile file)
+    static MemberAddress of(
+            NodeIdentity identity, MetadataLogFile.Content storedLog, DurableFile file)
             throws StartException {
         try {
-            AdvertisedAddress before = read(file);
-            AdvertisedAddress now =
-                    now(identity, known.initialMembers().get(identity.id()), before);
-            if (!now.equals(before)) {
-                write(now, file);
+            AdvertisedAddress previous = read(file);
+            AdvertisedAddress current =
+                    resolve(identity, storedLog.initialMembers().get(identity.id()), previous);
+            if (!current.equals(previous)) {
+                write(current, file);
             }
             return new MemberAddress(
-                    Objects.requireNonNullElse(identity.advertisePeer(), now.found()),
+                    Objects.requireNonNullElse(identity.advertisePeer(), current.advertised()),
                     Objects.requireNonNullElse(identity.advertiseHttp(), identity.http()));
         } catch (IOException e) {
             throw new StartException(
@@ -48,9 +50,9 @@ record AdvertisedAddress(HostPort listens, @Nullable HostPort listed, HostPort f
     /**
      * A full disk is no reason not to start: the next start finds out the same from what stands.
      */
-    private static void write(AdvertisedAddress now, DurableFile file) {
+    private static void write(AdvertisedAddress current, DurableFile file) {
         try {
-            file.write(now.toString().getBytes(StandardCharsets.UTF_8));
+            file.write(current.toString().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.warn("cannot save this node's address", e);
         }
@@ -60,47 +62,53 @@ record AdvertisedAddress(HostPort listens, @Nullable HostPort listed, HostPort f
      * Where it is found now.
      *
      * @param initial where it was to be found when it founded the cluster, or null if it did not
-     * @param before as it was at the last start, or null where that is not known
+     * @param previous as it was at the last start, or null where that is not known
      */
-    static AdvertisedAddress now(
-            NodeIdentity identity, @Nullable HostPort initial, @Nullable AdvertisedAddress before) {
-        HostPort listens = identity.peer();
-        HostPort listed = identity.cluster().get(identity.id());
-        HostPort listedBefore = before == null ? initial : before.listed();
-        HostPort foundBefore = before == null ? listedBefore : before.found();
-        HostPort found;
-        if (listed != null && !listed.equals(listedBefore)) {
-            found = listed;
-        } else if (foundBefore == null) {
-            found = listens;
-        } else if (before == null || listens.equals(before.listens())) {
-            found = foundBefore;
+    static AdvertisedAddress resolve(
+            NodeIdentity identity,
+            @Nullable HostPort initial,
+            @Nullable AdvertisedAddress previous) {
+        HostPort listen = identity.peer();
+        HostPort inClusterOption = identity.initialMembers().get(identity.id());
+        HostPort previousInClusterOption = previous == null ? initial : previous.inClusterOption();
+        HostPort previousAdvertised =
+                previous == null ? previousInClusterOption : previous.advertised();
+        HostPort advertised;
+        if (inClusterOption != null && !inClusterOption.equals(previousInClusterOption)) {
+            advertised = inClusterOption;
+        } else if (previousAdvertised == null) {
+            advertised = listen;
+        } else if (previous == null || listen.equals(previous.listen())) {
+            advertised = previousAdvertised;
         } else {
-            found =
-                    listens.isEverywhere()
-                            ? new HostPort(foundBefore.host(), listens.port())
-                            : listens;
+            advertised =
+                    listen.isWildcard()
+                            ? new HostPort(previousAdvertised.host(), listen.port())
+                            : listen;
         }
-        return new AdvertisedAddress(listens, listed == null ? listedBefore : listed, found);
+        return new AdvertisedAddress(
+                listen,
+                inClusterOption == null ? previousInClusterOption : inClusterOption,
+                advertised);
     }
 
     /** Lines of text: where it listens, where it is found, what the list said of it. */
     @Override
     public String toString() {
-        return listens + "\n" + found + "\n" + (listed == null ? "" : listed);
+        return listen + "\n" + advertised + "\n" + (inClusterOption == null ? "" : inClusterOption);
     }
 
     private static @Nullable AdvertisedAddress read(DurableFile file) throws IOException {
-        if (!(file.read() instanceof DurableFile.Sound sound)) {
+        if (!(file.read() instanceof DurableFile.Intact content)) {
             return null;
         }
         List<String> lines =
-                List.of(new String(sound.bytes(), StandardCharsets.UTF_8).split("\n", -1));
+                List.of(new String(content.bytes(), StandardCharsets.UTF_8).split("\n", -1));
         try {
-            String listed = lines.get(2);
+            String inClusterOption = lines.get(2);
             return new AdvertisedAddress(
                     HostPort.parse(lines.get(0)),
-                    listed.isEmpty() ? null : HostPort.parse(listed),
+                    inClusterOption.isEmpty() ? null : HostPort.parse(inClusterOption),
                     HostPort.parse(lines.get(1)));
         } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
             return null;

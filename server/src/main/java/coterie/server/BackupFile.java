@@ -37,13 +37,13 @@ import java.util.zip.ZipOutputStream;
  * shard.
  */
 public record BackupFile(
-        Path path, Manifest manifest, Snapshot metadataLog, ClusterMetadata agreed) {
+        Path path, Manifest manifest, Snapshot metadataLog, ClusterMetadata metadata) {
 
     static final int FORMAT = 1;
 
     private static final String MANIFEST = "manifest.json";
-    private static final String AGREEMENT = "agreement";
-    private static final String SHARD = "shard-";
+    private static final String METADATA_LOG = "agreement";
+    private static final String SHARD_PREFIX = "shard-";
     private static final JsonMapper JSON =
             JsonMapper.builder()
                     .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -70,23 +70,23 @@ public record BackupFile(
             long verifiedAtMillis) {}
 
     /** Consumes the rows of a shard. */
-    interface Rows {
+    interface EntryReader {
         void read(InputStream in) throws IOException;
     }
 
     static void write(
-            Manifest manifest, Snapshot metadataLog, DirectorySnapshot image, OutputStream out)
+            Manifest manifest, Snapshot metadataLog, DirectorySnapshot snapshot, OutputStream out)
             throws IOException {
         // It is closed only when it is whole: the end of a ZIP file says that nothing is missing.
         ZipOutputStream zip = new ZipOutputStream(out);
         zip.setLevel(Deflater.BEST_SPEED);
         zip.putNextEntry(new ZipEntry(MANIFEST));
         zip.write(JSON.writeValueAsBytes(manifest));
-        zip.putNextEntry(new ZipEntry(AGREEMENT));
+        zip.putNextEntry(new ZipEntry(METADATA_LOG));
         zip.write(MetadataLogFile.encode(withoutVotes(metadataLog)));
-        for (int shard = 0; shard < image.shards(); shard++) {
-            zip.putNextEntry(new ZipEntry(SHARD + shard));
-            image.write(shard, zip);
+        for (int shard = 0; shard < snapshot.shardCount(); shard++) {
+            zip.putNextEntry(new ZipEntry(SHARD_PREFIX + shard));
+            snapshot.writeShard(shard, zip);
         }
         zip.close();
     }
@@ -97,7 +97,7 @@ public record BackupFile(
      */
     static MetadataLogFile.Content withoutVotes(Snapshot metadataLog) {
         return new MetadataLogFile.Content(
-                new TreeMap<>(), PaxosLog.begin(metadataLog, new SecureRandom()));
+                new TreeMap<>(), PaxosLog.initialState(metadataLog, new SecureRandom()));
     }
 
     /** Reads all but the rows. */
@@ -107,21 +107,21 @@ public record BackupFile(
             throw new IOException(path + " is not a regular file; use - to read a pipe");
         }
         try {
-            byte[] json = bytes(path, MANIFEST);
+            byte[] json = readBytes(path, MANIFEST);
             int format = JSON.readTree(json).path("format").asInt();
             if (format != FORMAT) {
                 throw new IOException(
                         "it has format " + format + ", but this version supports format " + FORMAT);
             }
             Snapshot metadataLog =
-                    MetadataLogFile.decode(bytes(path, AGREEMENT)).state().snapshot();
+                    MetadataLogFile.decode(readBytes(path, METADATA_LOG)).state().snapshot();
             return new BackupFile(
                     path,
                     JSON.readValue(json, Manifest.class),
                     metadataLog,
                     MetadataCodec.decodeState(metadataLog.state().toArray()));
         } catch (IOException | MalformedException e) {
-            throw unusable(path, e);
+            throw incompleteBackupError(path, e);
         }
     }
 
@@ -132,7 +132,7 @@ public record BackupFile(
                 readShard(shard, ShardCopy::check);
             }
         } catch (IOException e) {
-            throw unusable(path, e);
+            throw incompleteBackupError(path, e);
         }
     }
 
@@ -142,16 +142,16 @@ public record BackupFile(
             // Unlike ZipFile, this class verifies the checksum of each entry.
             requireEntry(zip, MANIFEST);
             Manifest manifest = JSON.readValue(zip.readAllBytes(), Manifest.class);
-            requireEntry(zip, AGREEMENT);
+            requireEntry(zip, METADATA_LOG);
             for (int shard = 0; shard < manifest.shards(); shard++) {
-                requireEntry(zip, SHARD + shard);
+                requireEntry(zip, SHARD_PREFIX + shard);
                 ShardCopy.check(zip);
             }
             zip.closeEntry();
             stream.transferTo(OutputStream.nullOutputStream());
             return manifest;
         } catch (ZipException | EOFException | JsonProcessingException e) {
-            throw unusable("the response", e);
+            throw incompleteBackupError("the response", e);
         }
     }
 
@@ -162,7 +162,7 @@ public record BackupFile(
         }
     }
 
-    private static IOException unusable(Object file, Exception e) {
+    private static IOException incompleteBackupError(Object file, Exception e) {
         String reason =
                 switch (e) {
                     case ZipException _, EOFException _ ->
@@ -175,35 +175,35 @@ public record BackupFile(
     }
 
     /** A backup that was taken during an upgrade is from before its cluster had an id. */
-    boolean mayBeOf(String cluster) {
-        ClusterId own = agreed.id();
-        return own == null || own.value().equals(cluster);
+    boolean mayBelongTo(String expectedClusterId) {
+        ClusterId clusterId = metadata.id();
+        return clusterId == null || clusterId.value().equals(expectedClusterId);
     }
 
-    void readShard(int shard, Rows rows) throws IOException {
-        read(path, SHARD + shard, rows);
+    void readShard(int shard, EntryReader reader) throws IOException {
+        read(path, SHARD_PREFIX + shard, reader);
     }
 
     /** The rows of a shard in the opened file, without a check of their checksum. */
-    static InputStream shard(ZipFile zip, int shard) throws IOException {
-        return zip.getInputStream(zip.getEntry(SHARD + shard));
+    static InputStream openShard(ZipFile zip, int shard) throws IOException {
+        return zip.getInputStream(zip.getEntry(SHARD_PREFIX + shard));
     }
 
-    private static byte[] bytes(Path path, String name) throws IOException {
+    private static byte[] readBytes(Path path, String name) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         read(path, name, in -> in.transferTo(bytes));
         return bytes.toByteArray();
     }
 
     /** The JDK does not look at an entry's checksum by itself. */
-    private static void read(Path path, String name, Rows rows) throws IOException {
+    private static void read(Path path, String name, EntryReader reader) throws IOException {
         try (ZipFile zip = new ZipFile(path.toFile())) {
             ZipEntry entry = zip.getEntry(name);
             if (entry == null) {
                 throw new IOException("it lacks " + name);
             }
             CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entry), new CRC32());
-            rows.read(in);
+            reader.read(in);
             in.transferTo(OutputStream.nullOutputStream());
             if (in.getChecksum().getValue() != entry.getCrc()) {
                 throw new IOException(name + " has a wrong checksum");

@@ -5,23 +5,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.dynamodb.store.Catalog;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.strong.StoredCells;
+import coterie.replication.strong.RegisterRowDecoder;
 import coterie.replication.strong.register.Intent;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.Register;
 import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.Version;
-import coterie.replication.strong.transaction.StoredDecisions;
+import coterie.replication.strong.transaction.TransactionRecordDecoder;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.server.BackupRows.Copy;
+import coterie.server.BackupRows.RowCopy;
 import coterie.storage.binary.MalformedException;
-import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.DivergedException;
@@ -45,55 +45,55 @@ import org.jspecify.annotations.Nullable;
 public final class BackupReader {
 
     private final List<BackupFile> backups;
-    private final ClusterMetadata agreed;
+    private final ClusterMetadata metadata;
 
     /** Values that have expired when the export starts are left out. */
     private final long nowMillis = System.currentTimeMillis();
 
     private final Map<Key, Siblings> hints = new HashMap<>();
-    private final Set<Version> committed = new HashSet<>();
+    private final Set<Version> committedAttempts = new HashSet<>();
 
     /** By node, the state of the partition whose cells are being read, under its row key. */
-    private final Map<String, OwnRow> partitions = new HashMap<>();
+    private final Map<String, PartitionRow> partitions = new HashMap<>();
 
-    private record OwnRow(short partition, @Nullable PartitionState state) {}
+    private record PartitionRow(short partition, @Nullable PartitionState state) {}
 
     /** Receives each key that has a value once, in no particular order. */
     public interface Visitor {
-        void ordinary(Key key, Siblings siblings) throws IOException;
+        void onOrdinaryKey(Key key, Siblings siblings) throws IOException;
 
-        void strong(Key key, String version, Content content) throws IOException;
+        void onStrongKey(Key key, String version, Content content) throws IOException;
 
         /** Names a DynamoDB table, whose items are not visited. */
-        default void table(String name) {}
+        default void onTable(String name) {}
 
         /**
          * A copy of the key cannot be used.
          *
          * @param isLost whether there is no other copy
          */
-        void corrupt(Key key, boolean isLost) throws IOException;
+        void onCorruptCopy(Key key, boolean isLost) throws IOException;
     }
 
     /** Fails unless the backups are complete, and of one cluster and ring. */
     public BackupReader(List<BackupFile> backups) throws IOException {
         this.backups = backups;
-        this.agreed = Restore.newest(backups).agreed();
+        this.metadata = Restore.newestBackup(backups).metadata();
         for (BackupFile backup : backups) {
             backup.check();
         }
     }
 
     /** The newest cluster metadata in the backups. */
-    public ClusterMetadata agreed() {
-        return agreed;
+    public ClusterMetadata metadata() {
+        return metadata;
     }
 
     /** The members that hold partitions and have no backup. */
-    public SortedSet<NodeId> missing() {
+    public SortedSet<NodeId> membersWithoutBackup() {
         SortedSet<NodeId> missing =
-                agreed.membership().ring().members().stream()
-                        .filter(Member::claims)
+                metadata.membership().ring().members().stream()
+                        .filter(Member::canOwnPartitions)
                         .map(Member::id)
                         .collect(Collectors.toCollection(TreeSet::new));
         backups.forEach(backup -> missing.remove(new NodeId(backup.manifest().node())));
@@ -101,33 +101,34 @@ public final class BackupReader {
     }
 
     /** How many partitions are in no backup, for keys with so many replicas. */
-    public long missingPartitions(int replicas) {
-        Ring ring = agreed.membership().ring();
-        Set<NodeId> missing = missing();
-        int n = Math.min(replicas, ring.claimingMembers());
+    public long countMissingPartitions(int replicaCount) {
+        Ring ring = metadata.membership().ring();
+        Set<NodeId> missing = membersWithoutBackup();
+        int n = Math.min(replicaCount, ring.nonStandbyCount());
         return ring.partitioner().all().stream()
-                .filter(one -> missing.containsAll(ring.preferenceList(one, n).primaries()))
+                .filter(partition ->
+                        missing.containsAll(ring.preferenceList(partition, n).primaries()))
                 .count();
     }
 
     public void read(Visitor visitor) throws IOException {
         try {
             // Both come after the rows whose meaning depends on them.
-            try (BackupRows rows = open(ShardTable.HINTS, ShardTable.CELLS)) {
-                for (List<Copy> row = rows.next(); !row.isEmpty(); row = rows.next()) {
-                    if (row.getFirst().rows().table() == ShardTable.HINTS) {
-                        noteHint(row, visitor);
+            try (BackupRows rows = open(ShardTable.HINTS, ShardTable.REGISTERS)) {
+                for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
+                    if (copies.getFirst().cursor().table() == ShardTable.HINTS) {
+                        collectHint(copies, visitor);
                     } else {
-                        noteDecision(row, visitor);
+                        collectCommitDecision(copies, visitor);
                     }
                 }
             }
-            try (BackupRows rows = open(ShardTable.RECORDS, ShardTable.CELLS)) {
-                for (List<Copy> row = rows.next(); !row.isEmpty(); row = rows.next()) {
-                    if (row.getFirst().rows().table() == ShardTable.RECORDS) {
-                        readRecord(row, visitor);
+            try (BackupRows rows = open(ShardTable.RECORDS, ShardTable.REGISTERS)) {
+                for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
+                    if (copies.getFirst().cursor().table() == ShardTable.RECORDS) {
+                        readRecord(copies, visitor);
                     } else {
-                        readRegister(row, visitor);
+                        readRegister(copies, visitor);
                     }
                 }
             }
@@ -152,37 +153,39 @@ public final class BackupReader {
         }
     }
 
-    private static ByteBuffer keyOf(List<Copy> row) {
-        return ByteBuffer.wrap(row.getFirst().rows().key());
+    private static ByteBuffer keyOf(List<RowCopy> copies) {
+        return ByteBuffer.wrap(copies.getFirst().cursor().key());
     }
 
-    private void noteHint(List<Copy> row, Visitor visitor) throws IOException, MalformedException {
-        Key key = KeyCodec.decodeHintKey(keyOf(row));
-        for (Copy copy : row) {
+    private void collectHint(List<RowCopy> copies, Visitor visitor)
+            throws IOException, MalformedException {
+        Key key = KeyCodec.decodeHintKey(keyOf(copies));
+        for (RowCopy copy : copies) {
             try {
-                ByteBuffer value = ByteBuffer.wrap(copy.rows().value());
+                ByteBuffer value = ByteBuffer.wrap(copy.cursor().value());
                 hints.merge(key, HintCodec.decode(value).record().siblings(), Siblings::merge);
             } catch (MalformedException | DivergedException _) {
-                visitor.corrupt(key, false);
+                visitor.onCorruptCopy(key, false);
             }
         }
     }
 
-    private void readRecord(List<Copy> row, Visitor visitor)
+    private void readRecord(List<RowCopy> copies, Visitor visitor)
             throws IOException, MalformedException {
-        Key key = KeyCodec.decodeRecordKey(keyOf(row));
+        Key key = KeyCodec.decodeRecordKey(keyOf(copies));
         Siblings merged = hints.remove(key);
         boolean hasCorruptCopy = false;
-        for (Copy copy : row) {
+        for (RowCopy copy : copies) {
             try {
-                Siblings next = RecordCodec.decode(ByteBuffer.wrap(copy.rows().value())).siblings();
+                Siblings next =
+                        RecordCodec.decode(ByteBuffer.wrap(copy.cursor().value())).siblings();
                 merged = merged == null ? next : merged.merge(next);
             } catch (MalformedException | DivergedException _) {
                 hasCorruptCopy = true;
             }
         }
         if (hasCorruptCopy) {
-            visitor.corrupt(key, merged == null);
+            visitor.onCorruptCopy(key, merged == null);
         }
         if (merged != null) {
             visit(key, merged, visitor);
@@ -190,83 +193,90 @@ public final class BackupReader {
     }
 
     private void visit(Key key, Siblings siblings, Visitor visitor) throws IOException {
-        Siblings shown =
+        Siblings visible =
                 siblings.visibleAt(
                         nowMillis,
-                        agreed.bucket(key.bucket()).conflict()
+                        metadata.bucket(key.bucket()).conflict()
                                 == BucketProperties.Conflict.LAST_WRITE_WINS);
-        if (!shown.isAbsent()) {
-            visitor.ordinary(key, shown);
+        if (!visible.isAbsent()) {
+            visitor.onOrdinaryKey(key, visible);
         }
     }
 
-    private void noteDecision(List<Copy> row, Visitor visitor)
+    private void collectCommitDecision(List<RowCopy> copies, Visitor visitor)
             throws IOException, MalformedException {
-        Key key = keyOfCell(row);
+        Key key = registerKey(copies);
         RegisterState state =
-                key != null && StoredDecisions.isRecord(key) ? newest(key, row, visitor) : null;
+                key != null && TransactionRecordDecoder.isRecord(key)
+                        ? newestState(key, copies, visitor)
+                        : null;
         Content record = state == null ? null : state.content();
-        Version attempt = record == null ? null : StoredDecisions.committedAttempt(record);
+        Version attempt = record == null ? null : TransactionRecordDecoder.committedAttempt(record);
         if (attempt != null) {
-            committed.add(attempt);
+            committedAttempts.add(attempt);
         }
     }
 
-    private void readRegister(List<Copy> row, Visitor visitor)
+    private void readRegister(List<RowCopy> copies, Visitor visitor)
             throws IOException, MalformedException {
-        Key key = keyOfCell(row);
-        if (key == null || (Key.isOwnBucket(key.bucket()) && !isTable(key))) {
+        Key key = registerKey(copies);
+        if (key == null || (Key.isInternalBucket(key.bucket()) && !isTableDefinition(key))) {
             return;
         }
-        RegisterState state = newest(key, row, visitor);
+        RegisterState state = newestState(key, copies, visitor);
         if (state != null) {
             Intent intent = state.intent();
             RegisterState resolved =
-                    state.resolved(intent != null && committed.contains(intent.attempt()));
+                    state.withIntentResolved(
+                            intent != null && committedAttempts.contains(intent.attempt()));
             Content content = resolved.content();
-            if (content != null && isTable(key)) {
-                visitor.table(new String(key.bytes(), UTF_8));
+            if (content != null && isTableDefinition(key)) {
+                visitor.onTable(new String(key.bytes(), UTF_8));
             } else if (content != null && !content.isExpiredAt(nowMillis)) {
-                visitor.strong(key, String.valueOf(resolved.version()), content);
+                visitor.onStrongKey(key, String.valueOf(resolved.version()), content);
             }
         }
     }
 
-    private static boolean isTable(Key key) {
+    private static boolean isTableDefinition(Key key) {
         return key.bucket().equals(Catalog.BUCKET);
     }
 
     /** Null for a partition's own cell, which precedes the cells of its keys and is noted. */
-    private @Nullable Key keyOfCell(List<Copy> row) throws IOException, MalformedException {
-        if (keyOf(row).remaining() > Short.BYTES) {
-            return KeyCodec.decodeRecordKey(keyOf(row));
+    private @Nullable Key registerKey(List<RowCopy> copies) throws IOException, MalformedException {
+        if (keyOf(copies).remaining() > Short.BYTES) {
+            return KeyCodec.decodeRecordKey(keyOf(copies));
         }
-        for (Copy copy : row) {
-            byte[] cell = cell(copy);
-            if (cell != null) {
+        for (RowCopy copy : copies) {
+            byte[] payload = decodePayload(copy);
+            if (payload != null) {
                 partitions.put(
                         copy.node(),
-                        new OwnRow(keyOf(row).getShort(), StoredCells.partition(cell)));
+                        new PartitionRow(
+                                keyOf(copies).getShort(), RegisterRowDecoder.partition(payload)));
             }
         }
         return null;
     }
 
     /** The state with the highest ballot, which a read by a quorum would choose. */
-    private @Nullable RegisterState newest(Key key, List<Copy> row, Visitor visitor)
+    private @Nullable RegisterState newestState(Key key, List<RowCopy> copies, Visitor visitor)
             throws IOException {
         Register newest = null;
         boolean hasCorruptCopy = false;
-        for (Copy copy : row) {
-            OwnRow own = partitions.get(copy.node());
-            byte[] cell = cell(copy);
-            if (cell == null || own == null || own.partition() != keyOf(row).getShort()) {
+        for (RowCopy copy : copies) {
+            PartitionRow partitionRow = partitions.get(copy.node());
+            byte[] payload = decodePayload(copy);
+            if (payload == null
+                    || partitionRow == null
+                    || partitionRow.partition() != keyOf(copies).getShort()) {
                 hasCorruptCopy = true;
                 continue;
             }
-            PartitionState partition = own.state();
-            Register register = partition == null ? null : StoredCells.register(cell, partition);
-            if (register != null && register.knowledge() == Register.Knowledge.DAMAGED) {
+            PartitionState partition = partitionRow.state();
+            Register register =
+                    partition == null ? null : RegisterRowDecoder.register(payload, partition);
+            if (register != null && register.voteIntegrity() == Register.VoteIntegrity.CORRUPT) {
                 hasCorruptCopy = true;
             } else if (register != null
                     && (newest == null || register.ballot().isAbove(newest.ballot()))) {
@@ -274,15 +284,15 @@ public final class BackupReader {
             }
         }
         if (hasCorruptCopy) {
-            visitor.corrupt(key, newest == null);
+            visitor.onCorruptCopy(key, newest == null);
         }
         return newest == null ? null : newest.state();
     }
 
     /** Null if it is corrupt. */
-    private static byte @Nullable [] cell(Copy copy) throws IOException {
+    private static byte @Nullable [] decodePayload(RowCopy copy) throws IOException {
         try {
-            return CellCodec.decode(ByteBuffer.wrap(copy.rows().value()));
+            return RegisterRowCodec.decode(ByteBuffer.wrap(copy.cursor().value()));
         } catch (MalformedException _) {
             return null;
         }

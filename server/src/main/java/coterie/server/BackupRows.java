@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.storage.core.CopiedRows;
+import coterie.storage.core.ShardCopyReader;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -14,17 +14,17 @@ import java.util.zip.ZipFile;
 /** Merges the sorted shards of several backups, so that all copies of a row come together. */
 final class BackupRows implements AutoCloseable {
 
-    private static final Comparator<Copy> ORDER =
-            Comparator.comparing((Copy copy) -> copy.rows().table())
-                    .thenComparing(copy -> copy.rows().key(), Arrays::compareUnsigned);
+    private static final Comparator<RowCopy> ORDER =
+            Comparator.comparing((RowCopy copy) -> copy.cursor().table())
+                    .thenComparing(copy -> copy.cursor().key(), Arrays::compareUnsigned);
 
     private final List<ZipFile> files = new ArrayList<>();
-    private final PriorityQueue<Copy> heads = new PriorityQueue<>(ORDER);
-    private final List<Copy> current = new ArrayList<>();
+    private final PriorityQueue<RowCopy> cursors = new PriorityQueue<>(ORDER);
+    private final List<RowCopy> current = new ArrayList<>();
     private final Set<ShardTable> tables;
 
     /** One node's copy of a row. */
-    record Copy(String node, CopiedRows rows) {}
+    record RowCopy(String node, ShardCopyReader cursor) {}
 
     /** Rows of other tables are skipped. */
     BackupRows(Set<ShardTable> tables) {
@@ -37,26 +37,27 @@ final class BackupRows implements AutoCloseable {
         files.add(zip);
         for (int shard = 0; shard < backup.manifest().shards(); shard++) {
             current.add(
-                    new Copy(
+                    new RowCopy(
                             backup.manifest().node(),
-                            new CopiedRows(BackupFile.shard(zip, shard))));
+                            new ShardCopyReader(BackupFile.openShard(zip, shard))));
         }
     }
 
     /** The copies of the next row, valid until the next call; empty after the last row. */
-    List<Copy> next() throws IOException {
-        for (Copy copy : current) {
-            while (copy.rows().next()) {
-                if (tables.contains(copy.rows().table())) {
-                    heads.add(copy);
+    List<RowCopy> next() throws IOException {
+        for (RowCopy copy : current) {
+            while (copy.cursor().next()) {
+                if (tables.contains(copy.cursor().table())) {
+                    cursors.add(copy);
                     break;
                 }
             }
         }
         current.clear();
-        while (!heads.isEmpty()
-                && (current.isEmpty() || ORDER.compare(current.getFirst(), heads.element()) == 0)) {
-            current.add(heads.remove());
+        while (!cursors.isEmpty()
+                && (current.isEmpty()
+                        || ORDER.compare(current.getFirst(), cursors.element()) == 0)) {
+            current.add(cursors.remove());
         }
         return List.copyOf(current);
     }

@@ -38,19 +38,19 @@ import org.slf4j.LoggerFactory;
  * Decides at start-up whether a node resumes from its data directory, bootstraps a cluster or joins
  * one, and holds the resulting initial state.
  *
- * @param cluster the cluster to which the node belongs
+ * @param clusterId the cluster to which the node belongs
  * @param metadataLog its state of the metadata log, already saved in the data directory
  * @param partitioner the cluster's partitioner
- * @param isFirst whether the data directory belonged to no node before this start
- * @param bootstraps whether the node bootstraps a cluster now, or began to earlier and has not yet
- *     met the other initial members
+ * @param isFirstStart whether the data directory belonged to no node before this start
+ * @param isBootstrapping whether the node bootstraps a cluster now, or began to earlier and has not
+ *     yet met the other initial members
  */
 record Bootstrap(
-        ClusterId cluster,
+        ClusterId clusterId,
         MetadataLogFile.Content metadataLog,
         Partitioner partitioner,
-        boolean isFirst,
-        boolean bootstraps) {
+        boolean isFirstStart,
+        boolean isBootstrapping) {
 
     /*
      * The agreement is written before the directory is made a node's. So a node that dies in between
@@ -64,34 +64,34 @@ record Bootstrap(
             NodeIdentity identity,
             Settings settings,
             LockedDirectory directory,
-            PeerAuthenticator guard)
+            PeerAuthenticator authenticator)
             throws StartException {
-        MetadataLogFile.Content known = MetadataLogFile.find(directory.metadataLog());
-        ClusterId cluster = directory.cluster();
+        MetadataLogFile.Content storedLog = MetadataLogFile.read(directory.metadataLogFile());
+        ClusterId clusterId = directory.cluster();
         NodeIdentity.Join join = identity.join();
-        boolean bootstraps = !identity.cluster().isEmpty();
-        if (cluster != null && known != null) {
-            return again(identity, cluster, known, directory);
+        boolean isBootstrapping = !identity.initialMembers().isEmpty();
+        if (clusterId != null && storedLog != null) {
+            return resume(identity, clusterId, storedLog, directory);
         }
-        if (join != null && bootstraps) {
+        if (join != null && isBootstrapping) {
             throw new StartException(
                     "--cluster and --join cannot be combined: --cluster bootstraps a cluster, and"
                             + " --join joins a running one");
         }
         if (join != null) {
-            return joined(identity, join, directory, guard);
+            return joinCluster(identity, join, directory, authenticator);
         }
-        if (bootstraps) {
-            return initial(identity, settings, directory);
+        if (isBootstrapping) {
+            return createCluster(identity, settings, directory);
         }
         throw new StartException(
-                cluster == null
+                clusterId == null
                         ? "data directory "
-                                + identity.data()
+                                + identity.dataDirectory()
                                 + " is empty: give --cluster to bootstrap a cluster, or --join to"
                                 + " join a running one"
                         : "data directory "
-                                + identity.data()
+                                + identity.dataDirectory()
                                 + " has lost its cluster metadata: give --join with the address of"
                                 + " another member to fetch it");
     }
@@ -100,69 +100,76 @@ record Bootstrap(
      * It keeps its identity, whatever it is told. A list of founders that has come to name others
      * is passed over; one that names none of its members belongs to another cluster.
      */
-    private static Bootstrap again(
+    private static Bootstrap resume(
             NodeIdentity identity,
-            ClusterId cluster,
-            MetadataLogFile.Content known,
+            ClusterId clusterId,
+            MetadataLogFile.Content storedLog,
             LockedDirectory directory)
             throws StartException {
-        Partitioner partitioner = partitioner(known.state());
-        boolean bootstraps = hasMetNobody(known, LivesFile.find(directory.lives()));
-        Bootstrap unchanged = new Bootstrap(cluster, known, partitioner, false, bootstraps);
+        Partitioner partitioner = partitioner(storedLog.state());
+        boolean isBootstrapping =
+                hasNeverConnectedToPeers(
+                        storedLog, RunHistoryFile.read(directory.runHistoryFile()));
+        Bootstrap resumed =
+                new Bootstrap(clusterId, storedLog, partitioner, false, isBootstrapping);
         if (identity.join() != null) {
             LOG.info(
                     "--join is ignored: data directory {} already belongs to the cluster {}",
-                    identity.data(),
-                    cluster);
+                    identity.dataDirectory(),
+                    clusterId);
         }
-        ClusterMetadata today =
-                StoredLogSummary.of(identity.id(), known.state(), new SecureRandom()).state();
-        if (today == null) {
-            return unchanged;
+        ClusterMetadata metadata =
+                StoredLogSummary.of(identity.id(), storedLog.state(), new SecureRandom()).state();
+        if (metadata == null) {
+            return resumed;
         }
-        mustBeOfOneTime(identity, directory, today.membership());
-        Set<NodeId> told = identity.cluster().keySet();
-        Set<NodeId> members = today.membership().states().keySet();
-        Set<NodeId> ever = new TreeSet<>(members);
-        ever.addAll(today.membership().former());
-        ever.remove(identity.id());
-        if (told.isEmpty() || told.equals(members)) {
-            return unchanged;
+        requireConsistentDirectory(identity, directory, metadata.membership());
+        Set<NodeId> listedMembers = identity.initialMembers().keySet();
+        Set<NodeId> members = metadata.membership().states().keySet();
+        Set<NodeId> currentAndFormerPeers = new TreeSet<>(members);
+        currentAndFormerPeers.addAll(metadata.membership().formerMembers());
+        currentAndFormerPeers.remove(identity.id());
+        if (listedMembers.isEmpty() || listedMembers.equals(members)) {
+            return resumed;
         }
         // A restored directory knows no founders, and its node may have been the only one.
         Set<NodeId> initialMembers =
-                known.initialMembers().isEmpty()
+                storedLog.initialMembers().isEmpty()
                         ? Set.of(identity.id())
-                        : known.initialMembers().keySet();
-        if (!told.equals(initialMembers) && Collections.disjoint(ever, told)) {
-            ClusterId other = ClusterId.of(told, partitioner.partitions());
-            return new Bootstrap(other, known, partitioner, false, bootstraps);
+                        : storedLog.initialMembers().keySet();
+        if (!listedMembers.equals(initialMembers)
+                && Collections.disjoint(currentAndFormerPeers, listedMembers)) {
+            ClusterId otherClusterId = ClusterId.of(listedMembers, partitioner.partitions());
+            return new Bootstrap(otherClusterId, storedLog, partitioner, false, isBootstrapping);
         }
-        LOG.warn("--cluster is used only to locate members: {}", difference(told, members));
-        return unchanged;
+        LOG.warn(
+                "--cluster is used only to locate members: {}",
+                describeDifference(listedMembers, members));
+        return resumed;
     }
 
     /**
      * Whoever was started again before any other founder has spoken to it. A directory of a version
      * that kept no lives may be a member's.
      */
-    private static boolean hasMetNobody(MetadataLogFile.Content known, RunHistory lives) {
-        return known.initialMembers().size() > 1
-                && !lives.own().isEmpty()
-                && lives.others().isEmpty();
+    private static boolean hasNeverConnectedToPeers(
+            MetadataLogFile.Content storedLog, RunHistory runHistory) {
+        return storedLog.initialMembers().size() > 1
+                && !runHistory.localRuns().isEmpty()
+                && runHistory.peerRuns().isEmpty();
     }
 
-    private static String difference(Set<NodeId> told, Set<NodeId> members) {
-        Set<NodeId> lacking = new TreeSet<>(members);
-        lacking.removeAll(told);
-        Set<NodeId> strange = new TreeSet<>(told);
-        strange.removeAll(members);
+    private static String describeDifference(Set<NodeId> listedMembers, Set<NodeId> members) {
+        Set<NodeId> missing = new TreeSet<>(members);
+        missing.removeAll(listedMembers);
+        Set<NodeId> unknown = new TreeSet<>(listedMembers);
+        unknown.removeAll(members);
         List<String> parts = new ArrayList<>();
-        if (!lacking.isEmpty()) {
-            parts.add("it lacks the members " + lacking);
+        if (!missing.isEmpty()) {
+            parts.add("it lacks the members " + missing);
         }
-        if (!strange.isEmpty()) {
-            parts.add("it names " + strange + ", which are not current members");
+        if (!unknown.isEmpty()) {
+            parts.add("it names " + unknown + ", which are not current members");
         }
         return String.join("; ", parts);
     }
@@ -171,17 +178,17 @@ record Bootstrap(
      * Whoever is the only member has nobody to tell it what it has forgotten, so it looks whether
      * its files contradict each other. A copy of the whole directory never does.
      */
-    private static void mustBeOfOneTime(
+    private static void requireConsistentDirectory(
             NodeIdentity identity, LockedDirectory directory, Membership membership)
             throws StartException {
         if (!membership.states().keySet().equals(Set.of(identity.id()))) {
             return;
         }
-        RunHistory lives = LivesFile.find(directory.lives());
-        Set<NodeId> others = new TreeSet<>(lives.others().keySet());
-        others.removeAll(membership.former());
+        RunHistory runHistory = RunHistoryFile.read(directory.runHistoryFile());
+        Set<NodeId> others = new TreeSet<>(runHistory.peerRuns().keySet());
+        others.removeAll(membership.formerMembers());
         if (!others.isEmpty()) {
-            throw mixed(
+            throw inconsistentDirectory(
                     identity,
                     "its cluster metadata predates the join of "
                             + others
@@ -189,8 +196,8 @@ record Bootstrap(
                             + " coterie.agreement and give --join with the address of another"
                             + " member");
         }
-        if (!lives.own().isEmpty() && directory.lacksShards()) {
-            throw mixed(
+        if (!runHistory.localRuns().isEmpty() && directory.hasMissingShards()) {
+            throw inconsistentDirectory(
                     identity,
                     "the node has run before, but shards are missing. Restore a copy of the whole"
                             + " directory, or start with an empty one. To continue with the remaining"
@@ -198,58 +205,62 @@ record Bootstrap(
         }
     }
 
-    private static StartException mixed(NodeIdentity identity, String how) {
-        return new StartException("data directory " + identity.data() + " is inconsistent: " + how);
+    private static StartException inconsistentDirectory(NodeIdentity identity, String detail) {
+        return new StartException(
+                "data directory " + identity.dataDirectory() + " is inconsistent: " + detail);
     }
 
-    private static Bootstrap initial(
+    private static Bootstrap createCluster(
             NodeIdentity identity, Settings settings, LockedDirectory directory)
             throws StartException {
-        ClusterId cluster = ClusterId.of(identity.cluster().keySet(), settings.partitions());
-        List<Member> members = identity.cluster().keySet().stream().map(Member::of).toList();
+        ClusterId clusterId =
+                ClusterId.of(identity.initialMembers().keySet(), settings.partitions());
+        List<Member> members = identity.initialMembers().keySet().stream().map(Member::of).toList();
         Map<NodeId, MemberAddress> addresses = new TreeMap<>();
-        identity.cluster().forEach((id, peer) -> addresses.put(id, new MemberAddress(peer, null)));
+        identity.initialMembers()
+                .forEach((id, peer) -> addresses.put(id, new MemberAddress(peer, null)));
         ClusterMetadata initial =
                 ClusterMetadata.initial(Ring.initial(members, settings.partitions()), addresses);
-        mustBeOfOneTime(identity, directory, initial.membership());
+        requireConsistentDirectory(identity, directory, initial.membership());
         Snapshot log = BootstrapSnapshot.snapshot(initial, settings.voters());
-        return begun(directory, cluster, identity.cluster(), log);
+        return saveInitialState(directory, clusterId, identity.initialMembers(), log);
     }
 
-    private static Bootstrap joined(
+    private static Bootstrap joinCluster(
             NodeIdentity identity,
             NodeIdentity.Join join,
             LockedDirectory directory,
-            PeerAuthenticator guard)
+            PeerAuthenticator authenticator)
             throws StartException {
         NodeId node = directory.node();
         if (node != null && !node.equals(identity.id())) {
             throw new StartException(
-                    "data directory " + identity.data() + " belongs to the node " + node);
+                    "data directory " + identity.dataDirectory() + " belongs to the node " + node);
         }
-        JoinResponse.Joined joined = JoinClient.ask(identity, join, directory.cluster(), guard);
-        return begun(directory, joined.cluster(), new TreeMap<>(), joined.log());
+        JoinResponse.Joined joined =
+                JoinClient.join(identity, join, directory.cluster(), authenticator);
+        return saveInitialState(directory, joined.cluster(), new TreeMap<>(), joined.logSnapshot());
     }
 
-    private static Bootstrap begun(
+    private static Bootstrap saveInitialState(
             LockedDirectory directory,
-            ClusterId cluster,
+            ClusterId clusterId,
             SortedMap<NodeId, HostPort> initialMembers,
             Snapshot log)
             throws StartException {
-        LogState state = PaxosLog.begin(log, new SecureRandom());
+        LogState state = PaxosLog.initialState(log, new SecureRandom());
         MetadataLogFile.Content content = new MetadataLogFile.Content(initialMembers, state);
         Partitioner partitioner = partitioner(state);
-        MetadataLogFile.begin(directory.metadataLog(), content);
+        MetadataLogFile.initialize(directory.metadataLogFile(), content);
         return new Bootstrap(
-                cluster, content, partitioner, true, !content.initialMembers().isEmpty());
+                clusterId, content, partitioner, true, !content.initialMembers().isEmpty());
     }
 
     private static Partitioner partitioner(LogState state) throws StartException {
-        return state(state).membership().ring().partitioner();
+        return decodeMetadata(state).membership().ring().partitioner();
     }
 
-    private static ClusterMetadata state(LogState state) throws StartException {
+    private static ClusterMetadata decodeMetadata(LogState state) throws StartException {
         try {
             return MetadataCodec.decodeState(state.snapshot().state().toArray());
         } catch (MalformedException e) {

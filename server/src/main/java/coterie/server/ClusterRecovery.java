@@ -36,14 +36,14 @@ import java.util.random.RandomGenerator;
  */
 public final class ClusterRecovery implements AutoCloseable {
 
-    private static final String EXPORT_TITLE = "coterie agreement";
+    private static final String EXPORT_HEADER = "coterie agreement";
 
     private final RandomGenerator random;
-    private final List<LockedDirectory> claims = new ArrayList<>();
-    private final SortedMap<NodeId, Known> known = new TreeMap<>();
+    private final List<LockedDirectory> lockedDirectories = new ArrayList<>();
+    private final SortedMap<NodeId, NodeState> nodeStates = new TreeMap<>();
 
     /** The state that was read for one node. */
-    private record Known(Survivor survivor, MetadataLogFile.Content content) {}
+    private record NodeState(Survivor survivor, MetadataLogFile.Content content) {}
 
     private ClusterRecovery(RandomGenerator random) {
         this.random = random;
@@ -78,17 +78,17 @@ public final class ClusterRecovery implements AutoCloseable {
         if (!Files.isDirectory(path)) {
             throw new StartException("there is no directory " + path);
         }
-        LockedDirectory claim;
+        LockedDirectory locked;
         try {
-            claim = LockedDirectory.claim(path);
+            locked = LockedDirectory.acquire(path);
         } catch (IOException e) {
             throw unusable(path, e);
         }
-        claims.add(claim);
-        ClusterId cluster = claim.cluster();
-        NodeId node = claim.node();
-        MetadataLogFile.Content content = MetadataLogFile.find(claim.metadataLog());
-        if (cluster == null || node == null) {
+        lockedDirectories.add(locked);
+        ClusterId bootstrapId = locked.cluster();
+        NodeId node = locked.node();
+        MetadataLogFile.Content content = MetadataLogFile.read(locked.metadataLogFile());
+        if (bootstrapId == null || node == null) {
             throw new StartException(path + " is not a data directory");
         }
         if (content == null) {
@@ -98,18 +98,18 @@ public final class ClusterRecovery implements AutoCloseable {
                             + node
                             + " will fetch the metadata from the others after the recovery");
         }
-        add(cluster, node, path, true, content);
+        add(bootstrapId, node, path, true, content);
     }
 
     private void addFile(Path path) throws StartException {
         try {
             Input in = new Input(read(path));
-            if (!in.text().equals(EXPORT_TITLE)) {
+            if (!in.text().equals(EXPORT_HEADER)) {
                 throw new StartException(path + " was not written by recover --export");
             }
-            ClusterId cluster = new ClusterId(in.text());
+            ClusterId bootstrapId = new ClusterId(in.text());
             NodeId node = new NodeId(in.text());
-            add(cluster, node, path, false, MetadataLogFile.decode(in.bytes(in.remaining())));
+            add(bootstrapId, node, path, false, MetadataLogFile.decode(in.bytes(in.remaining())));
         } catch (MalformedException | IllegalArgumentException e) {
             throw new StartException("this version cannot read " + path + ": " + e.getMessage(), e);
         }
@@ -118,9 +118,9 @@ public final class ClusterRecovery implements AutoCloseable {
     private static byte[] read(Path path) throws StartException {
         try {
             return switch (file(path).read()) {
-                case DurableFile.Sound sound -> sound.bytes();
+                case DurableFile.Intact content -> content.bytes();
                 case DurableFile.Absent _ -> throw new StartException("there is no file " + path);
-                case DurableFile.Damaged _ ->
+                case DurableFile.Corrupt _ ->
                         throw new StartException(
                                 path + " is corrupt, or was not written by recover --export");
             };
@@ -145,24 +145,24 @@ public final class ClusterRecovery implements AutoCloseable {
     }
 
     private void add(
-            ClusterId cluster,
+            ClusterId bootstrapId,
             NodeId node,
             Path path,
-            boolean isHere,
+            boolean isLocal,
             MetadataLogFile.Content content)
             throws StartException {
-        StoredLogSummary knows = StoredLogSummary.of(node, content.state(), random);
-        Survivor survivor = new Survivor(cluster, node, path, isHere, knows);
-        Known twice = known.put(node, new Known(survivor, content));
-        if (twice != null) {
+        StoredLogSummary logSummary = StoredLogSummary.of(node, content.state(), random);
+        Survivor survivor = new Survivor(bootstrapId, node, path, isLocal, logSummary);
+        NodeState duplicate = nodeStates.put(node, new NodeState(survivor, content));
+        if (duplicate != null) {
             throw new StartException(
-                    path + " belongs to " + node + ", and so does " + twice.survivor().path());
+                    path + " belongs to " + node + ", and so does " + duplicate.survivor().path());
         }
     }
 
     /** The nodes, in the order of their names. */
     public List<Survivor> survivors() {
-        return known.values().stream().map(Known::survivor).toList();
+        return nodeStates.values().stream().map(NodeState::survivor).toList();
     }
 
     /**
@@ -179,24 +179,25 @@ public final class ClusterRecovery implements AutoCloseable {
      *
      * @throws StartException where a directory cannot be written; to begin again does no harm then
      */
-    public void carryOut(RecoveryPlan plan) throws StartException {
-        SortedMap<NodeId, LogState> before = new TreeMap<>();
-        known.forEach((node, one) -> before.put(node, one.content().state()));
-        Bytes proceed = Bytes.copyOf(MetadataCodec.encode(new Command.NewGeneration(plan.epoch())));
-        SortedMap<NodeId, LogState> after =
-                PaxosLog.recover(before, plan.voters(), proceed, random);
-        for (LockedDirectory claim : claims) {
-            NodeId node = claim.node();
-            Known one = node == null ? null : known.get(node);
-            LogState state = node == null ? null : after.get(node);
-            if (one != null && state != null) {
-                Path directory = one.survivor().path();
+    public void execute(RecoveryPlan plan) throws StartException {
+        SortedMap<NodeId, LogState> oldLogs = new TreeMap<>();
+        nodeStates.forEach((node, nodeState) -> oldLogs.put(node, nodeState.content().state()));
+        Bytes newGenerationCommand =
+                Bytes.copyOf(MetadataCodec.encode(new Command.NewGeneration(plan.epoch())));
+        SortedMap<NodeId, LogState> recoveredLogs =
+                PaxosLog.recover(oldLogs, plan.voters(), newGenerationCommand, random);
+        for (LockedDirectory locked : lockedDirectories) {
+            NodeId node = locked.node();
+            NodeState nodeState = node == null ? null : nodeStates.get(node);
+            LogState state = node == null ? null : recoveredLogs.get(node);
+            if (nodeState != null && state != null) {
+                Path directory = nodeState.survivor().path();
                 export(
-                        one,
+                        nodeState,
                         file(directory.resolve("coterie.agreement.before-" + state.generation())));
-                MetadataLogFile.begin(
-                        claim.metadataLog(),
-                        new MetadataLogFile.Content(one.content().initialMembers(), state));
+                MetadataLogFile.initialize(
+                        locked.metadataLogFile(),
+                        new MetadataLogFile.Content(nodeState.content().initialMembers(), state));
             }
         }
     }
@@ -207,19 +208,19 @@ public final class ClusterRecovery implements AutoCloseable {
      * @throws StartException where it cannot be written
      */
     public void export(Path path) throws StartException {
-        if (known.size() != 1) {
+        if (nodeStates.size() != 1) {
             throw new StartException(
-                    "only one node can be exported to a file, not " + known.size());
+                    "only one node can be exported to a file, not " + nodeStates.size());
         }
-        export(known.firstEntry().getValue(), file(path));
+        export(nodeStates.firstEntry().getValue(), file(path));
     }
 
-    private static void export(Known one, DurableFile file) throws StartException {
+    private static void export(NodeState nodeState, DurableFile file) throws StartException {
         Output out = new Output();
-        out.text(EXPORT_TITLE);
-        out.text(one.survivor().cluster().value());
-        out.text(one.survivor().node().value());
-        out.bytes(MetadataLogFile.encode(one.content()));
+        out.text(EXPORT_HEADER);
+        out.text(nodeState.survivor().bootstrapId().value());
+        out.text(nodeState.survivor().node().value());
+        out.bytes(MetadataLogFile.encode(nodeState.content()));
         try {
             file.write(out.toBytes());
         } catch (IOException e) {
@@ -230,9 +231,9 @@ public final class ClusterRecovery implements AutoCloseable {
     /** Lets the directories go. */
     @Override
     public void close() {
-        for (LockedDirectory claim : claims) {
+        for (LockedDirectory locked : lockedDirectories) {
             try {
-                claim.close();
+                locked.close();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -15,14 +15,14 @@ final class EphemeralPort {
     private EphemeralPort() {}
 
     /** The same identity with a port that is free. */
-    static NodeIdentity in(NodeIdentity identity) throws StartException {
+    static NodeIdentity assign(NodeIdentity identity) throws StartException {
         HostPort http = identity.http();
         if (http.port() != 0) {
             return identity;
         }
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(new InetSocketAddress(http.host(), 0));
-            return identity.servedAt(socket.getLocalPort());
+            return identity.withHttpPort(socket.getLocalPort());
         } catch (IOException e) {
             throw new StartException(
                     "cannot listen for clients at " + http + ": " + e.getMessage(), e);

@@ -19,23 +19,23 @@ final class FileStateStore implements StateStore {
     private static final ThreadFactory WRITERS = Thread.ofVirtual().name("saved-state").factory();
 
     private final DurableFile file;
-    private final String what;
+    private final String description;
     private final Mailbox mailbox;
     private volatile boolean abandoned;
 
     /**
-     * @param what it holds, for operators
+     * @param description it holds, for operators
      * @param mailbox where it is told that a state is durable
      */
-    FileStateStore(DurableFile file, String what, Mailbox mailbox) {
+    FileStateStore(DurableFile file, String description, Mailbox mailbox) {
         this.file = file;
-        this.what = what;
+        this.description = description;
         this.mailbox = mailbox;
     }
 
     @Override
-    public void save(byte[] state, Runnable durable) {
-        saveAfter(() -> {}, state, durable);
+    public void save(byte[] state, Runnable onDurable) {
+        saveAfter(() -> {}, state, onDurable);
     }
 
     /** A write to another file that is safe to retry. */
@@ -44,30 +44,30 @@ final class FileStateStore implements StateStore {
     }
 
     /** Saves the state once the other write has succeeded. Neither blocks the caller. */
-    void saveAfter(Write first, byte[] state, Runnable durable) {
-        WRITERS.newThread(() -> write(first, state, durable)).start();
+    void saveAfter(Write precedingWrite, byte[] state, Runnable onDurable) {
+        WRITERS.newThread(() -> write(precedingWrite, state, onDurable)).start();
     }
 
     /**
      * A disk that is full, or fails for a while, is tried again until it has recovered. That is
      * said once: it may be the log that fills the disk.
      */
-    private void write(Write first, byte[] state, Runnable durable) {
+    private void write(Write precedingWrite, byte[] state, Runnable onDurable) {
         boolean hasFailed = false;
         while (!abandoned) {
             try {
-                if (writeOnce(first, state)) {
+                if (writeOnce(precedingWrite, state)) {
                     if (hasFailed) {
-                        LOG.info("{} has now been written", what);
+                        LOG.info("{} has now been written", description);
                     }
-                    mailbox.post(durable);
+                    mailbox.post(onDurable);
                     return;
                 }
             } catch (IOException e) {
                 if (!hasFailed) {
                     LOG.warn(
                             "{} cannot be written yet; retrying every second: {}",
-                            what,
+                            description,
                             FileProblem.reason(e));
                 }
                 hasFailed = true;
@@ -76,9 +76,9 @@ final class FileStateStore implements StateStore {
         }
     }
 
-    private synchronized boolean writeOnce(Write first, byte[] state) throws IOException {
+    private synchronized boolean writeOnce(Write precedingWrite, byte[] state) throws IOException {
         if (!abandoned) {
-            first.run();
+            precedingWrite.run();
             file.write(state);
         }
         return !abandoned;

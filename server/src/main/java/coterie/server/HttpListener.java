@@ -32,7 +32,7 @@ final class HttpListener {
     static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
     /** How long their clients may then take to receive the answers. */
-    private static final Duration RECEIPT_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(60);
 
     private final HttpEdge api;
     private final @Nullable ServerSSLOptions tls;
@@ -52,39 +52,41 @@ final class HttpListener {
     }
 
     private Future<Integer> bind(HostPort address, List<ShardLoop> loops, int count) {
-        Context first = loops.getFirst().context();
-        Future<Integer> bound =
-                listen(address, first)
+        Context firstLoop = loops.getFirst().context();
+        Future<Integer> boundPort =
+                listen(address, firstLoop)
                         .onSuccess(port ->
-                                AcceptNotifyingTransport.of(first.owner())
-                                        .watch(port, api::accepted));
+                                AcceptNotifyingTransport.of(firstLoop.owner())
+                                        .setAcceptListener(port, api::onAccepted));
         for (ShardLoop loop : loops.subList(1, count)) {
-            bound =
-                    bound.compose(
+            boundPort =
+                    boundPort.compose(
                             port -> listen(new HostPort(address.host(), port), loop.context()));
         }
-        return bound;
+        return boundPort;
     }
 
     private Future<Integer> listen(HostPort address, Context loop) {
-        Promise<Integer> bound = Promise.promise();
+        Promise<Integer> boundPort = Promise.promise();
         loop.runOnContext(_ -> {
-            HttpServer server = api.server(tls, this::opened);
+            HttpServer server = api.createServer(tls, this::onConnection);
             synchronized (servers) {
                 servers.add(server);
             }
-            server.listen(Sockets.address(address)).map(HttpServer::actualPort).onComplete(bound);
+            server.listen(Sockets.address(address))
+                    .map(HttpServer::actualPort)
+                    .onComplete(boundPort);
         });
-        return bound.future();
+        return boundPort.future();
     }
 
-    private void opened(HttpConnection connection) {
+    private void onConnection(HttpConnection connection) {
         connections.add(connection);
         connection.closeHandler(_ -> connections.remove(connection));
     }
 
     /** New connections get these certificates. */
-    Future<Void> renew(ServerSSLOptions renewed) {
+    Future<Void> updateCertificates(ServerSSLOptions renewed) {
         synchronized (servers) {
             return Future.join(
                             servers.stream()
@@ -96,13 +98,14 @@ final class HttpListener {
 
     /** Waits until what has begun is answered, and the answers have left. */
     void drain() throws InterruptedException {
-        await(api::running, RESPONSE_TIMEOUT);
-        await(api::leaving, RECEIPT_TIMEOUT);
+        awaitZero(api::requestsInFlight, RESPONSE_TIMEOUT);
+        awaitZero(api::unsentResponses, DELIVERY_TIMEOUT);
     }
 
-    private static void await(IntSupplier left, Duration timeout) throws InterruptedException {
-        long begun = System.nanoTime();
-        while (left.getAsInt() > 0 && System.nanoTime() - begun < timeout.toNanos()) {
+    private static void awaitZero(IntSupplier remaining, Duration timeout)
+            throws InterruptedException {
+        long startNanos = System.nanoTime();
+        while (remaining.getAsInt() > 0 && System.nanoTime() - startNanos < timeout.toNanos()) {
             Thread.sleep(5);
         }
     }

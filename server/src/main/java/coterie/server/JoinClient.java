@@ -34,41 +34,43 @@ final class JoinClient {
     static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinClient.class);
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     /** Longer than a member takes for an answer. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(40);
 
-    private final HostPort contact;
-    private final byte[] query;
-    private final PeerAuthenticator guard;
+    private final HostPort memberAddress;
+    private final byte[] encodedRequest;
+    private final PeerAuthenticator authenticator;
 
-    private JoinClient(HostPort contact, byte[] query, PeerAuthenticator guard) {
-        this.guard = guard;
-        this.contact = contact;
-        this.query = query;
+    private JoinClient(
+            HostPort memberAddress, byte[] encodedRequest, PeerAuthenticator authenticator) {
+        this.authenticator = authenticator;
+        this.memberAddress = memberAddress;
+        this.encodedRequest = encodedRequest;
     }
 
     /**
      * Asks until there is an answer that counts.
      *
-     * @param cluster the one that the directory belongs to, or null
+     * @param clusterId the one that the directory belongs to, or null
      * @throws StartException where this node is not to become a member
      */
-    static JoinResponse.Joined ask(
+    static JoinResponse.Joined join(
             NodeIdentity identity,
             NodeIdentity.Join join,
-            @Nullable ClusterId cluster,
-            PeerAuthenticator guard)
+            @Nullable ClusterId clusterId,
+            PeerAuthenticator authenticator)
             throws StartException {
         // Once it is a member the others rely on it, so it should be able to start.
-        mustBeFree(identity.peer(), "listen for peers");
-        mustBeFree(identity.http(), "listen for clients");
-        JoinRequest request = request(identity, join, cluster);
-        JoinClient joining = new JoinClient(join.contact(), JoinCodec.encode(request), guard);
+        requireFreePort(identity.peer(), "listen for peers");
+        requireFreePort(identity.http(), "listen for clients");
+        JoinRequest request = request(identity, join, clusterId);
+        JoinClient client =
+                new JoinClient(join.contact(), JoinCodec.encode(request), authenticator);
         Vertx vertx = EventLoops.vertx(1);
         try {
-            return joining.ask(vertx);
+            return client.sendWithRetries(vertx);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartException("cannot join: interrupted", e);
@@ -78,18 +80,18 @@ final class JoinClient {
     }
 
     private static JoinRequest request(
-            NodeIdentity identity, NodeIdentity.Join join, @Nullable ClusterId cluster) {
+            NodeIdentity identity, NodeIdentity.Join join, @Nullable ClusterId clusterId) {
         HostPort peer = Objects.requireNonNullElse(identity.advertisePeer(), identity.peer());
         HostPort http = Objects.requireNonNullElse(identity.advertiseHttp(), identity.http());
         return new JoinRequest(
                 new Member(identity.id(), identity.zone(), join.standby() ? 0 : 1),
                 new MemberAddress(peer, http),
                 join.replaces(),
-                cluster,
+                clusterId,
                 JoinCodec.formats());
     }
 
-    private static void mustBeFree(HostPort address, String purpose) throws StartException {
+    private static void requireFreePort(HostPort address, String purpose) throws StartException {
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(new InetSocketAddress(address.host(), address.port()));
         } catch (IOException e) {
@@ -98,48 +100,58 @@ final class JoinClient {
         }
     }
 
-    private JoinResponse.Joined ask(Vertx vertx) throws StartException, InterruptedException {
+    private JoinResponse.Joined sendWithRetries(Vertx vertx)
+            throws StartException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        String said = "";
+        String lastLogged = "";
         while (true) {
-            String trouble;
-            switch (askOnce(vertx)) {
+            String problem;
+            switch (sendOnce(vertx)) {
                 case JoinResponse.Joined joined -> {
                     return joined;
                 }
-                case JoinResponse.Refused rejected -> {
-                    trouble = contact + " says: " + rejected.detail();
-                    if (!rejected.reason().mayPass() || System.nanoTime() - deadline > 0) {
-                        throw new StartException("cannot join: " + trouble);
+                case JoinResponse.Rejected rejected -> {
+                    problem = memberAddress + " says: " + rejected.detail();
+                    if (!rejected.reason().isRetryable() || System.nanoTime() - deadline > 0) {
+                        throw new StartException("cannot join: " + problem);
                     }
                 }
             }
-            if (!trouble.equals(said)) {
-                LOG.info("cannot join yet; retrying for {} min: {}", TIMEOUT.toMinutes(), trouble);
-                said = trouble;
+            if (!problem.equals(lastLogged)) {
+                LOG.info("cannot join yet; retrying for {} min: {}", TIMEOUT.toMinutes(), problem);
+                lastLogged = problem;
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(RETRY_PAUSE);
         }
     }
 
-    private JoinResponse askOnce(Vertx vertx) throws StartException, InterruptedException {
+    private JoinResponse sendOnce(Vertx vertx) throws StartException, InterruptedException {
         try {
-            byte[] answer =
-                    NonMemberCall.ask(vertx, guard, contact, query, RESPONSE_TIMEOUT)
+            byte[] response =
+                    NonMemberCall.send(
+                                    vertx,
+                                    authenticator,
+                                    memberAddress,
+                                    encodedRequest,
+                                    RESPONSE_TIMEOUT)
                             .toCompletionStage()
                             .toCompletableFuture()
                             .get();
-            return JoinCodec.decodeAnswer(answer);
+            return JoinCodec.decodeResponse(response);
         } catch (MalformedException e) {
             throw new StartException(
-                    "cannot join: " + contact + " sent an invalid response: " + e.getMessage(), e);
+                    "cannot join: "
+                            + memberAddress
+                            + " sent an invalid response: "
+                            + e.getMessage(),
+                    e);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             if (cause instanceof NonMemberCall.Failure failure
-                    && (failure.rejection() == RejectionReason.NO_ANSWER
+                    && (failure.rejection() == RejectionReason.NO_RESPONSE
                             || failure.rejection() == RejectionReason.OVERLOADED)) {
-                return new JoinResponse.Refused(
-                        JoinResponse.Reason.NOT_AGREED, String.valueOf(failure.getMessage()));
+                return new JoinResponse.Rejected(
+                        JoinResponse.Reason.NOT_COMMITTED, String.valueOf(failure.getMessage()));
             }
             throw new StartException(
                     "cannot join: "

@@ -28,8 +28,8 @@ final class KnownAddresses implements MemberAddresses {
 
     @Override
     public @Nullable String http(NodeId member) {
-        MemberAddress agreed = node.agreed().addresses().get(member);
-        HostPort http = agreed == null ? null : agreed.http();
+        MemberAddress registered = node.metadata().addresses().get(member);
+        HostPort http = registered == null ? null : registered.http();
         if (http != null) {
             return http.toString();
         }
@@ -47,13 +47,13 @@ final class KnownAddresses implements MemberAddresses {
     }
 
     @Override
-    public String ownZone() {
+    public String localZone() {
         return identity.zone();
     }
 
     @Override
     public @Nullable String peer(NodeId member) {
-        MemberAddress agreed = node.agreed().addresses().get(member);
-        return agreed == null ? null : agreed.peer().toString();
+        MemberAddress registered = node.metadata().addresses().get(member);
+        return registered == null ? null : registered.peer().toString();
     }
 }

@@ -16,27 +16,27 @@ final class LifecycleSteps {
     /**
      * What a step of the start comes to.
      *
-     * @param failure said of it where it fails
+     * @param failureMessage said of it where it fails
      */
-    static <T> T await(Future<T> step, String failure) throws StartException {
+    static <T> T await(Future<T> step, String failureMessage) throws StartException {
         try {
             return step.toCompletionStage()
                     .toCompletableFuture()
                     .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
-            throw new StartException(failure + ": " + cause.getMessage(), cause);
+            throw new StartException(failureMessage + ": " + cause.getMessage(), cause);
         } catch (TimeoutException e) {
             throw new StartException(
-                    failure + ": timed out after " + TIMEOUT.toSeconds() + " s", e);
+                    failureMessage + ": timed out after " + TIMEOUT.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new StartException(failure + ": interrupted", e);
+            throw new StartException(failureMessage + ": interrupted", e);
         }
     }
 
     /** Waits for a step of the stop, which goes on whether or not it succeeds. */
-    static void quietly(Future<?> step) {
+    static void awaitQuietly(Future<?> step) {
         try {
             step.toCompletionStage()
                     .toCompletableFuture()

@@ -34,11 +34,11 @@ final class LmdbStorage implements Storage {
      *
      * @throws StartException where another process has it, or it cannot be used
      */
-    static LockedDirectory claim(NodeIdentity identity) throws StartException {
+    static LockedDirectory lock(NodeIdentity identity) throws StartException {
         try {
-            return LockedDirectory.claim(identity.data());
+            return LockedDirectory.acquire(identity.dataDirectory());
         } catch (IOException e) {
-            throw rejected(identity, e);
+            throw startFailure(identity, e);
         }
     }
 
@@ -48,18 +48,18 @@ final class LmdbStorage implements Storage {
      * @throws StartException where it belongs elsewhere, or cannot be used
      */
     static LmdbStorage open(
-            LockedDirectory claimed,
-            Bootstrap beginning,
+            LockedDirectory locked,
+            Bootstrap bootstrap,
             NodeIdentity identity,
             Settings settings,
             HostContext host)
             throws StartException {
         Settings.Storage storage = settings.storage();
-        StorageSettings told =
+        StorageSettings storageSettings =
                 StorageSettings.defaults(storage.shardsFor(host.cores()))
-                        .withOverlayBytes(host.overlayBytes())
+                        .withMemtableBytes(host.memtableBytes())
                         .withReserveBytes(storage.reserveBytes())
-                        .withHintBytes(settings.hints().maxBytes())
+                        .withMaxHintBytes(settings.hints().maxBytes())
                         .withDurability(
                                 switch (storage.durability()) {
                                     case SYNC -> Durability.SYNC;
@@ -67,46 +67,47 @@ final class LmdbStorage implements Storage {
                                 },
                                 storage.syncInterval());
         try {
-            DataDirectory directory = claimed.open(beginning.cluster(), identity.id(), told);
-            return new LmdbStorage(directory, beginning.partitioner());
+            DataDirectory directory =
+                    locked.open(bootstrap.clusterId(), identity.id(), storageSettings);
+            return new LmdbStorage(directory, bootstrap.partitioner());
         } catch (IOException e) {
-            throw rejected(identity, e);
+            throw startFailure(identity, e);
         }
     }
 
     /** Lets a directory go that was not opened. */
-    static void giveBack(LockedDirectory claimed) {
+    static void unlock(LockedDirectory locked) {
         try {
-            claimed.close();
+            locked.close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static StartException rejected(NodeIdentity identity, IOException e) {
+    private static StartException startFailure(NodeIdentity identity, IOException e) {
         return e instanceof DirectoryRejectedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(
                         "data directory "
-                                + identity.data()
+                                + identity.dataDirectory()
                                 + " cannot be used: "
                                 + FileProblem.reason(e),
                         e);
     }
 
     @Override
-    public int shards() {
+    public int shardCount() {
         return directory.shardMap().shards();
     }
 
     @Override
-    public DurableFile metadataLog() {
-        return directory.metadataLog();
+    public DurableFile metadataLogFile() {
+        return directory.metadataLogFile();
     }
 
     @Override
-    public DurableFile lives() {
-        return directory.lives();
+    public DurableFile runHistoryFile() {
+        return directory.runHistoryFile();
     }
 
     @Override
@@ -124,12 +125,12 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public DurableFile address() {
-        return directory.address();
+    public DurableFile addressFile() {
+        return directory.addressFile();
     }
 
     @Override
-    public StorageEngine open(int shard, Mailbox mailbox) {
+    public StorageEngine openShard(int shard, Mailbox mailbox) {
         try {
             return directory.openShard(shard, partitioner, mailbox);
         } catch (IOException e) {
@@ -138,7 +139,7 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public void release() {
+    public void unlock() {
         try {
             directory.close();
         } catch (IOException e) {
@@ -149,7 +150,7 @@ final class LmdbStorage implements Storage {
     @Override
     public void abandon() {
         try {
-            directory.abandon();
+            directory.simulateCrash();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -161,18 +162,18 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public DurableFile collected() {
-        return directory.collected();
+    public DurableFile purgeWatermarkFile() {
+        return directory.lastPurgeFile();
     }
 
     @Override
-    public DirectorySnapshot image() throws IOException {
-        return directory.image();
+    public DirectorySnapshot snapshot() throws IOException {
+        return directory.snapshot();
     }
 
     @Override
-    public SortedSet<String> buckets(boolean ofCells) throws IOException {
-        return directory.buckets(ofCells);
+    public SortedSet<String> buckets(boolean strongKeys) throws IOException {
+        return directory.buckets(strongKeys);
     }
 
     @Override
@@ -181,7 +182,7 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public int madeBy() {
-        return directory.madeBy();
+    public int createdByRelease() {
+        return directory.createdByRelease();
     }
 }

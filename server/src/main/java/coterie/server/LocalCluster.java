@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
 public final class LocalCluster {
 
     private static final String LOOPBACK = "127.0.0.1";
-    private static final int PEERS_BESIDE_CLIENTS = 1_000;
-    private static final int PORTS_TRIED = 200;
+    private static final int PEER_PORT_OFFSET = 1_000;
+    private static final int MAX_PORT_ATTEMPTS = 200;
     private static final int LAST_PORT = 65_535;
 
     /** Between these the clients' ports are chosen where nobody says which. */
-    private static final int MIN_CHOSEN = 10_000;
+    private static final int MIN_RANDOM_PORT = 10_000;
 
-    private static final int MAX_CHOSEN = 30_000;
+    private static final int MAX_RANDOM_PORT = 30_000;
 
     private final Settings settings;
     private final HostContext host;
@@ -57,16 +57,16 @@ public final class LocalCluster {
     public LocalCluster(int nodes, int httpPort, Path data, Settings settings, HostContext host)
             throws StartException {
         this.settings = settings;
-        this.host = host.sharedBy(nodes);
+        this.host = host.perNodeShare(nodes);
         SortedMap<NodeId, HostPort> peers = new TreeMap<>();
-        int first = httpPort == 0 ? chosen(nodes) : httpPort;
-        List<Integer> ports = freePorts(nodes, first);
+        int firstPort = httpPort == 0 ? findFreePortRange(nodes) : httpPort;
+        List<Integer> ports = freePeerPorts(nodes, firstPort);
         for (int i = 0; i < nodes; i++) {
             peers.put(new NodeId("n" + (i + 1)), new HostPort(LOOPBACK, ports.get(i)));
         }
         for (int i = 0; i < nodes; i++) {
             NodeId id = new NodeId("n" + (i + 1));
-            HostPort http = new HostPort(LOOPBACK, first + i);
+            HostPort http = new HostPort(LOOPBACK, firstPort + i);
             HostPort peer = new HostPort(LOOPBACK, ports.get(i));
             identities.put(
                     id,
@@ -88,11 +88,16 @@ public final class LocalCluster {
      * that the system gives to outgoing connections: one of these could take a port before its node
      * does, or while its node is down.
      */
-    private static List<Integer> freePorts(int count, int httpPort) throws StartException {
+    private static List<Integer> freePeerPorts(int count, int httpPort) throws StartException {
         List<Integer> ports = new ArrayList<>();
-        int above = httpPort + PEERS_BESIDE_CLIENTS;
-        int first = above + PORTS_TRIED > LAST_PORT ? httpPort - PEERS_BESIDE_CLIENTS : above;
-        for (int port = first; port < first + PORTS_TRIED && ports.size() < count; port++) {
+        int offsetPort = httpPort + PEER_PORT_OFFSET;
+        int firstPort =
+                offsetPort + MAX_PORT_ATTEMPTS > LAST_PORT
+                        ? httpPort - PEER_PORT_OFFSET
+                        : offsetPort;
+        for (int port = firstPort;
+                port < firstPort + MAX_PORT_ATTEMPTS && ports.size() < count;
+                port++) {
             if (isFree(port)) {
                 ports.add(port);
             }
@@ -103,19 +108,19 @@ public final class LocalCluster {
                             Locale.ROOT,
                             "no free ports for the peers: fewer than %d among the %d from %d",
                             count,
-                            PORTS_TRIED,
-                            first));
+                            MAX_PORT_ATTEMPTS,
+                            firstPort));
         }
         return ports;
     }
 
     /** The first of so many ports in a row that nobody listens on. */
-    private static int chosen(int count) throws StartException {
+    private static int findFreePortRange(int count) throws StartException {
         SplittableRandom random = new SplittableRandom();
-        for (int i = 0; i < PORTS_TRIED; i++) {
-            int first = random.nextInt(MIN_CHOSEN, MAX_CHOSEN);
-            if (IntStream.range(first, first + count).allMatch(LocalCluster::isFree)) {
-                return first;
+        for (int i = 0; i < MAX_PORT_ATTEMPTS; i++) {
+            int firstPort = random.nextInt(MIN_RANDOM_PORT, MAX_RANDOM_PORT);
+            if (IntStream.range(firstPort, firstPort + count).allMatch(LocalCluster::isFree)) {
+                return firstPort;
             }
         }
         throw new StartException("there are no " + count + " consecutive free ports for clients");
@@ -124,7 +129,7 @@ public final class LocalCluster {
     private static boolean isFree(int port) {
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             return socket.isBound();
-        } catch (IOException taken) {
+        } catch (IOException inUse) {
             return false;
         }
     }
@@ -146,7 +151,8 @@ public final class LocalCluster {
     }
 
     private Server start(NodeIdentity identity) throws StartException {
-        Server server = Server.start(identity, settings, host.with(_ -> stopSoon(identity.id())));
+        Server server =
+                Server.start(identity, settings, host.with(_ -> stopInBackground(identity.id())));
         synchronized (running) {
             running.put(identity.id(), server);
         }
@@ -154,7 +160,7 @@ public final class LocalCluster {
     }
 
     /** A node that is a member no more stops by itself. */
-    private void stopSoon(NodeId id) {
+    private void stopInBackground(NodeId id) {
         Thread.ofVirtual()
                 .start(() -> {
                     Server server;
@@ -176,26 +182,26 @@ public final class LocalCluster {
     }
 
     private interface Step<T> {
-        Server take(T subject) throws StartException, InterruptedException;
+        Server run(T item) throws StartException, InterruptedException;
     }
 
-    private static <T> void inParallel(Iterable<T> subjects, Step<T> step)
+    private static <T> void inParallel(Iterable<T> items, Step<T> step)
             throws StartException, InterruptedException {
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             List<Future<Server>> steps = new ArrayList<>();
-            for (T subject : subjects) {
-                Callable<Server> task = () -> step.take(subject);
+            for (T item : items) {
+                Callable<Server> task = () -> step.run(item);
                 steps.add(threads.submit(task));
             }
             StartException failure = null;
-            for (Future<Server> started : steps) {
+            for (Future<Server> result : steps) {
                 try {
-                    started.get();
+                    result.get();
                 } catch (ExecutionException e) {
                     Throwable cause = e.getCause() == null ? e : e.getCause();
                     failure =
-                            cause instanceof StartException rejected
-                                    ? rejected
+                            cause instanceof StartException startFailure
+                                    ? startFailure
                                     : new StartException("a node failed: " + cause, cause);
                 }
             }
@@ -218,7 +224,7 @@ public final class LocalCluster {
     }
 
     /** The node, or null where it does not run. */
-    public @Nullable Server running(NodeId id) {
+    public @Nullable Server runningServer(NodeId id) {
         synchronized (running) {
             return running.get(id);
         }
@@ -238,7 +244,7 @@ public final class LocalCluster {
     /** Starts a node that does not run, and waits until it serves. */
     public void start(NodeId id) throws StartException, InterruptedException {
         NodeIdentity identity = identities.get(id);
-        if (identity != null && running(id) == null) {
+        if (identity != null && runningServer(id) == null) {
             start(identity).awaitReady();
         }
     }

@@ -28,7 +28,7 @@ final class MetadataLogFile implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataLogFile.class);
     private static final int FORMAT = 1;
 
-    private final FileStateStore saved;
+    private final FileStateStore store;
     private final Content content;
 
     /**
@@ -47,7 +47,7 @@ final class MetadataLogFile implements StateStore {
      * @param mailbox where it is told that a state is durable
      */
     MetadataLogFile(DurableFile file, Content content, Mailbox mailbox) {
-        this.saved = new FileStateStore(file, "the cluster metadata file", mailbox);
+        this.store = new FileStateStore(file, "the cluster metadata file", mailbox);
         this.content = content;
     }
 
@@ -56,11 +56,11 @@ final class MetadataLogFile implements StateStore {
      *
      * @throws StartException where the file cannot be read, or is of a newer version
      */
-    static @Nullable Content find(DurableFile file) throws StartException {
+    static @Nullable Content read(DurableFile file) throws StartException {
         try {
             return switch (file.read()) {
-                case DurableFile.Sound sound -> decode(sound.bytes());
-                case DurableFile.Damaged _ -> {
+                case DurableFile.Intact intact -> decode(intact.bytes());
+                case DurableFile.Corrupt _ -> {
                     LOG.warn(
                             "this node's cluster metadata is corrupt; it will be fetched from the other members");
                     yield null;
@@ -80,12 +80,12 @@ final class MetadataLogFile implements StateStore {
     /**
      * Has the file hold this, whatever it held.
      *
-     * @param beginning of a node that has taken no part yet, with a new incarnation
+     * @param initialContent of a node that has taken no part yet, with a new incarnation
      * @throws StartException where the file cannot be written
      */
-    static void begin(DurableFile file, Content beginning) throws StartException {
+    static void initialize(DurableFile file, Content initialContent) throws StartException {
         try {
-            file.write(encode(beginning));
+            file.write(encode(initialContent));
         } catch (IOException e) {
             throw unusable(e);
         }
@@ -123,7 +123,7 @@ final class MetadataLogFile implements StateStore {
         }
         TreeMap<NodeId, HostPort> initialMembers = new TreeMap<>();
         try {
-            for (int left = in.count(2); left > 0; left--) {
+            for (int remaining = in.count(2); remaining > 0; remaining--) {
                 initialMembers.put(new NodeId(in.text()), HostPort.parse(in.text()));
             }
         } catch (IllegalArgumentException e) {
@@ -137,17 +137,17 @@ final class MetadataLogFile implements StateStore {
      * has recovered; values are served meanwhile.
      */
     @Override
-    public void save(byte[] state, Runnable durable) {
-        saveAfter(() -> {}, state, durable);
+    public void save(byte[] state, Runnable onDurable) {
+        saveAfter(() -> {}, state, onDurable);
     }
 
     /** See {@link FileStateStore#saveAfter}. */
-    void saveAfter(FileStateStore.Write first, byte[] state, Runnable durable) {
-        saved.saveAfter(first, encode(content.initialMembers(), state), durable);
+    void saveAfter(FileStateStore.Write precedingWrite, byte[] state, Runnable onDurable) {
+        store.saveAfter(precedingWrite, encode(content.initialMembers(), state), onDurable);
     }
 
     /** Nothing is written any more once this has returned. */
     void abandon() {
-        saved.abandon();
+        store.abandon();
     }
 }

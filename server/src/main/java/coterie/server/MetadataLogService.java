@@ -50,35 +50,36 @@ final class MetadataLogService implements MetadataLogListener {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataLogService.class);
 
     /** How long whoever has left is let in: longer than it takes to end its requests. */
-    private static final Duration LINGER_TIMEOUT = HttpListener.RESPONSE_TIMEOUT.plusSeconds(5);
+    private static final Duration DEPARTURE_GRACE_PERIOD =
+            HttpListener.RESPONSE_TIMEOUT.plusSeconds(5);
 
     private final NodeId self;
-    private final MemberAddress own;
+    private final MemberAddress ownAddress;
     private final PeerTransport transport;
     private final Map<Enum<?>, Counter> events = new HashMap<>();
-    private final Counter notUnderstood;
+    private final Counter unreadableEntries;
     private final MetadataLogFile file;
     private final ShardLoop loop;
     private final MetadataLog metadataLog;
-    private final SortedMap<NodeId, HostPort> known = new TreeMap<>();
-    private final SortedMap<NodeId, HostPort> leavers = new TreeMap<>();
-    private SortedMap<NodeId, MemberState> before = Collections.emptySortedMap();
+    private final SortedMap<NodeId, HostPort> peerAddresses = new TreeMap<>();
+    private final SortedMap<NodeId, HostPort> departedPeers = new TreeMap<>();
+    private SortedMap<NodeId, MemberState> previousStates = Collections.emptySortedMap();
     private final Storage storage;
-    private final boolean holdsUpgrade;
+    private final boolean isUpgradeOnHold;
     private final String zone;
 
     MetadataLogService(
             NodeIdentity identity,
-            MemberAddress own,
+            MemberAddress ownAddress,
             Storage storage,
-            MetadataLogFile.Content found,
+            MetadataLogFile.Content storedLog,
             PeerTransport transport,
             MeterRegistry registry,
-            boolean holdsUpgrade) {
+            boolean isUpgradeOnHold) {
         this.storage = storage;
-        this.holdsUpgrade = holdsUpgrade;
+        this.isUpgradeOnHold = isUpgradeOnHold;
         this.self = identity.id();
-        this.own = own;
+        this.ownAddress = ownAddress;
         this.transport = transport;
         // All of them are there from the start, so that an alert sees the first of its kind.
         for (Enum<?> event : PaxosLog.EVENTS) {
@@ -89,49 +90,51 @@ final class MetadataLogService implements MetadataLogListener {
                             .tag("event", event.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                             .register(registry));
         }
-        this.notUnderstood =
+        this.unreadableEntries =
                 Counter.builder("coterie.consensus.not.understood")
                         .description("Commands and snapshots that this version cannot read")
                         .register(registry);
         this.loop = transport.shards().getFirst();
-        this.file = new MetadataLogFile(storage.metadataLog(), found, loop.mailbox());
+        this.file = new MetadataLogFile(storage.metadataLogFile(), storedLog, loop.mailbox());
         this.metadataLog =
-                new MetadataLog(self, found.state(), this::save, loop.environment(), this);
+                new MetadataLog(self, storedLog.state(), this::save, loop.environment(), this);
         this.zone =
-                found.initialMembers().containsKey(self) ? identity.zone() : Member.DEFAULT_ZONE;
+                storedLog.initialMembers().containsKey(self)
+                        ? identity.zone()
+                        : Member.DEFAULT_ZONE;
         try {
-            label(state());
+            updateDirectoryFormat(currentMetadata());
         } catch (IOException e) {
             // The other members reject an older version in any case, and each save tries again.
             LOG.warn("the data directory's label cannot be updated yet: {}", FileProblem.reason(e));
         }
-        agreed(state());
+        onMetadataChanged(currentMetadata());
     }
 
     /**
      * The node acts on new metadata only once it is saved. Writing the label as part of the save
      * thus locks older versions out before anything is stored that they would drop.
      */
-    private void save(byte[] log, Runnable durable) {
-        ClusterMetadata learned = decode(metadataLog.snapshot());
-        file.saveAfter(() -> label(learned), log, durable);
+    private void save(byte[] log, Runnable onDurable) {
+        ClusterMetadata metadata = decode(metadataLog.snapshot());
+        file.saveAfter(() -> updateDirectoryFormat(metadata), log, onDurable);
     }
 
-    private static ClusterMetadata decode(Snapshot learned) {
+    private static ClusterMetadata decode(Snapshot snapshot) {
         try {
-            return MetadataCodec.decodeState(learned.state().toArray());
+            return MetadataCodec.decodeState(snapshot.state().toArray());
         } catch (MalformedException e) {
             throw new IllegalStateException("this node cannot read its own metadata", e);
         }
     }
 
     /** Makes versions that cannot read this state reject the data directory. It may sync. */
-    private void label(ClusterMetadata state) throws IOException {
-        storage.raiseFormat(state.version().directoryFormat());
+    private void updateDirectoryFormat(ClusterMetadata metadata) throws IOException {
+        storage.raiseFormat(metadata.version().directoryFormat());
     }
 
     /** Gives all that is agreed on, on the first loop. */
-    void present(Consumer<Snapshot> listener) {
+    void readSnapshot(Consumer<Snapshot> listener) {
         loop.mailbox().post(() -> listener.accept(metadataLog.snapshot()));
     }
 
@@ -140,22 +143,22 @@ final class MetadataLogService implements MetadataLogListener {
     }
 
     /** Has the copies of strong keys and this node's disk agreed on. Before the start. */
-    DiskRegistry diskRegistry(int copies) {
+    DiskRegistry diskRegistry(int replicaCount) {
         return new DiskRegistration(
                 self,
                 metadataLog,
                 loop.environment(),
-                copies,
+                replicaCount,
                 () -> allSupport(ClusterVersion.V0_2, List.of()));
     }
 
     /** What is agreed on, as far as this node knows. */
-    ClusterMetadata state() {
-        ClusterMetadata state = metadataLog.state();
-        if (state == null) {
+    ClusterMetadata currentMetadata() {
+        ClusterMetadata metadata = metadataLog.state();
+        if (metadata == null) {
             throw new IllegalStateException("every node knows with what it began");
         }
-        return state;
+        return metadata;
     }
 
     /** Begins to see to its own addresses, and a founder to its zone. */
@@ -164,9 +167,10 @@ final class MetadataLogService implements MetadataLogListener {
         ClusterId id = new ClusterId(HexFormat.of().toHexDigits(new SecureRandom().nextLong()));
         loop.mailbox()
                 .post(() -> {
-                    proposals.address(own);
-                    proposals.clusterId(id, () -> allSupport(ClusterVersion.V0_2, List.of()));
-                    proposals.zone(zone);
+                    proposals.proposeAddress(ownAddress);
+                    proposals.proposeClusterId(
+                            id, () -> allSupport(ClusterVersion.V0_2, List.of()));
+                    proposals.proposeZone(zone);
                 });
     }
 
@@ -175,9 +179,9 @@ final class MetadataLogService implements MetadataLogListener {
     }
 
     @Override
-    public void agreed(ClusterMetadata state) {
-        transport.requireVersion(state.version());
-        followMembers(state);
+    public void onMetadataChanged(ClusterMetadata metadata) {
+        transport.requireVersion(metadata.version());
+        updateTransportMembers(metadata);
     }
 
     /**
@@ -185,48 +189,49 @@ final class MetadataLogService implements MetadataLogListener {
      * to end the requests that it has begun. A standby leaves in a single step; if it is there, it
      * is not known whether it left or was removed, and is of no account.
      */
-    private void followMembers(ClusterMetadata state) {
-        Set<NodeId> former = new TreeSet<>(state.membership().former());
-        known.forEach((id, peer) -> {
-            if (former.contains(id) && mayLinger(id)) {
-                leavers.put(id, peer);
-                loop.environment().after(LINGER_TIMEOUT.toNanos(), () -> turnAway(id));
+    private void updateTransportMembers(ClusterMetadata metadata) {
+        Set<NodeId> formerMembers = new TreeSet<>(metadata.membership().formerMembers());
+        peerAddresses.forEach((id, peer) -> {
+            if (formerMembers.contains(id) && hasGracePeriod(id)) {
+                departedPeers.put(id, peer);
+                loop.environment()
+                        .schedule(DEPARTURE_GRACE_PERIOD.toNanos(), () -> stopAccepting(id));
             }
         });
-        known.clear();
-        state.addresses().forEach((id, address) -> known.put(id, address.peer()));
-        before = state.membership().states();
-        Map<NodeId, HostPort> members = new TreeMap<>(known);
-        members.putAll(leavers);
-        former.removeAll(leavers.keySet());
-        transport.membersAre(members, former);
-        transport.clusterIs(state.id());
+        peerAddresses.clear();
+        metadata.addresses().forEach((id, address) -> peerAddresses.put(id, address.peer()));
+        previousStates = metadata.membership().states();
+        Map<NodeId, HostPort> members = new TreeMap<>(peerAddresses);
+        members.putAll(departedPeers);
+        formerMembers.removeAll(departedPeers.keySet());
+        transport.setMembers(members, formerMembers);
+        transport.setClusterId(metadata.id());
     }
 
-    private boolean mayLinger(NodeId id) {
-        MemberState what = before.get(id);
-        return what == MemberState.LEAVING
-                || (what == MemberState.STANDBY
+    private boolean hasGracePeriod(NodeId id) {
+        MemberState previousState = previousStates.get(id);
+        return previousState == MemberState.LEAVING
+                || (previousState == MemberState.STANDBY
                         && transport.peers().stream()
                                 .anyMatch(peer -> peer.id().equals(id) && peer.connected()));
     }
 
-    private void turnAway(NodeId leaver) {
-        leavers.remove(leaver);
-        followMembers(state());
+    private void stopAccepting(NodeId departedPeer) {
+        departedPeers.remove(departedPeer);
+        updateTransportMembers(currentMetadata());
     }
 
     @Override
-    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
-        return !holdsUpgrade
+    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+        return !isUpgradeOnHold
                 && transport.peers().stream()
                         .allMatch(peer ->
                                 peer.acceptedVersion().isAtLeast(version)
-                                        || (dead.contains(peer.id()) && !peer.connected()));
+                                        || (deadMembers.contains(peer.id()) && !peer.connected()));
     }
 
     @Override
-    public void happened(Enum<?> event) {
+    public void recordEvent(Enum<?> event) {
         Counter counter = events.get(event);
         if (counter != null) {
             counter.increment();
@@ -234,8 +239,8 @@ final class MetadataLogService implements MetadataLogListener {
     }
 
     @Override
-    public void notUnderstood(String why) {
-        LOG.warn("skipped in the metadata log: {}", why);
-        notUnderstood.increment();
+    public void onUndecodable(String reason) {
+        LOG.warn("skipped in the metadata log: {}", reason);
+        unreadableEntries.increment();
     }
 }

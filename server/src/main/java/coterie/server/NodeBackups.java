@@ -24,12 +24,12 @@ import java.util.function.Consumer;
 
 /** Takes backups of a running node. The caller must request only one at a time. */
 record NodeBackups(
-        ClusterId founded,
+        ClusterId bootstrapId,
         ClusterView cluster,
         Storage storage,
-        MetadataLogService metadataLog,
+        MetadataLogService metadataService,
         RepairStatus repair,
-        PurgeWatermark mark,
+        PurgeWatermark purgeWatermark,
         ReadinessGate gate)
         implements BackupSource {
 
@@ -37,67 +37,69 @@ record NodeBackups(
     public void backUp(Target target) throws IOException {
         // All that the manifest claims is looked up before the image, which can only hold more.
         long nowMillis = System.currentTimeMillis();
-        RepairStatus.Comparisons compared = await(repair::comparisons);
-        String ring = ringOf(cluster.agreed());
-        Snapshot agreed = await(metadataLog::present);
-        try (DirectorySnapshot image = storage.image()) {
-            if (ring.isEmpty() || !ring.equals(ringOf(cluster.agreed()))) {
+        RepairStatus.RepairState repairSummary = await(repair::collectRepairState);
+        String ring = ringFingerprint(cluster.metadata());
+        Snapshot metadataSnapshot = await(metadataService::readSnapshot);
+        try (DirectorySnapshot snapshot = storage.snapshot()) {
+            if (ring.isEmpty() || !ring.equals(ringFingerprint(cluster.metadata()))) {
                 throw new IOException(
                         "the ring is changing, so the backups of its members would be inconsistent;"
                                 + " try again after the change");
             }
             long verifiedMillis =
-                    compared.neverVerified() > 0 ? 0 : compared.oldestVerifiedAtMillis();
+                    repairSummary.neverVerified() > 0 ? 0 : repairSummary.oldestVerifiedAtMillis();
             BackupFile.Manifest manifest =
                     new BackupFile.Manifest(
                             BackupFile.FORMAT,
-                            founded.value(),
+                            bootstrapId.value(),
                             cluster.self().value(),
-                            image.shards(),
-                            storage.madeBy(),
+                            snapshot.shardCount(),
+                            storage.createdByRelease(),
                             ring,
                             nowMillis,
                             verifiedMillis);
             BackupFile.write(
                     manifest,
-                    agreed,
-                    image,
-                    target.open(() -> !gate.isOpen() || image.isInTheWay()));
+                    metadataSnapshot,
+                    snapshot,
+                    target.open(() -> !gate.isOpen() || snapshot.isBlockingShard()));
         }
     }
 
     private static <T> T await(Consumer<Consumer<T>> request) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        request.accept(answer::complete);
-        return answer.orTimeout(LifecycleSteps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
+        CompletableFuture<T> result = new CompletableFuture<>();
+        request.accept(result::complete);
+        return result.orTimeout(LifecycleSteps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
     }
 
     @Override
     public Buckets buckets() throws IOException {
         SortedSet<String> strong = storage.buckets(true);
-        strong.removeIf(bucket -> !Key.isBucket(bucket));
+        strong.removeIf(bucket -> !Key.isClientBucket(bucket));
         return new Buckets(
-                storage.buckets(false), strong, new TreeSet<>(cluster.agreed().buckets().keySet()));
+                storage.buckets(false),
+                strong,
+                new TreeSet<>(cluster.metadata().buckets().keySet()));
     }
 
     @Override
-    public Horizon horizon() {
-        return mark.horizon(cluster.agreed(), ringOf(cluster.agreed()));
+    public RestoreConstraints restoreConstraints() {
+        return purgeWatermark.horizon(cluster.metadata(), ringFingerprint(cluster.metadata()));
     }
 
     /** The epoch would not do: it goes on whenever a disk is replaced, too. */
-    private String ringOf(ClusterMetadata agreed) {
-        if (agreed.membership().undertaking() != null
-                || agreed.membership().dropping().containsKey(cluster.self())) {
+    private String ringFingerprint(ClusterMetadata metadata) {
+        if (metadata.membership().pendingChange() != null
+                || metadata.membership().pendingDrops().containsKey(cluster.self())) {
             return "";
         }
-        Ring ring = agreed.membership().ring();
-        StringBuilder all = new StringBuilder().append(founded);
-        int copies = Math.min(ring.claimingMembers(), StoredRecord.MAX_COPIES);
+        Ring ring = metadata.membership().ring();
+        StringBuilder placement = new StringBuilder().append(bootstrapId);
+        int replicaCount = Math.min(ring.nonStandbyCount(), StoredRecord.MAX_REPLICA_COUNT);
         ring.partitioner()
                 .all()
                 .forEach(partition ->
-                        all.append(ring.preferenceList(partition, copies).primaries()));
-        return UUID.nameUUIDFromBytes(all.toString().getBytes(UTF_8)).toString();
+                        placement.append(ring.preferenceList(partition, replicaCount).primaries()));
+        return UUID.nameUUIDFromBytes(placement.toString().getBytes(UTF_8)).toString();
     }
 }

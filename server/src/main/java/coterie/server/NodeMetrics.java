@@ -13,7 +13,6 @@ import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import java.util.EnumMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
@@ -28,25 +27,25 @@ final class NodeMetrics implements EventListener {
 
     private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
 
-    private final PurgeWatermark mark;
+    private final PurgeWatermark purgeWatermark;
 
-    NodeMetrics(MeterRegistry registry, PurgeWatermark mark) {
-        this.mark = mark;
+    NodeMetrics(MeterRegistry registry, PurgeWatermark purgeWatermark) {
+        this.purgeWatermark = purgeWatermark;
         Meters meters = new Meters(registry);
         for (Event event : Event.values()) {
             LongAdder count = new LongAdder();
             counts.put(event, count);
-            String kind = event.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            String kind = event.label();
             meters.counter("coterie.events", "Shard events, by kind", count::sum, "event", kind);
         }
     }
 
     @Override
-    public void happened(Event event) {
-        if (event == Event.TOMBSTONE_COLLECTED || event == Event.CONTEXT_SHORTENED) {
-            mark.collected();
+    public void recordEvent(Event event) {
+        if (event == Event.TOMBSTONE_PURGED || event == Event.CONTEXT_PRUNED) {
+            purgeWatermark.recordPurge();
         }
-        if (event == Event.FOLDER_ROLLED_BACK) {
+        if (event == Event.DATA_DIRECTORY_ROLLED_BACK) {
             LOG.warn(
                     "the data directory is older than the state that other members remember: it was"
                             + " restored from a copy or rolled back. The node does not count for strict"
@@ -59,7 +58,7 @@ final class NodeMetrics implements EventListener {
     }
 
     /** Shows what the transport counts. */
-    static void show(PeerTransport transport, MeterRegistry registry) {
+    static void registerTransport(PeerTransport transport, MeterRegistry registry) {
         Meters meters = new Meters(registry);
         meters.counter(
                 "coterie.peer.frames.in",
@@ -110,7 +109,7 @@ final class NodeMetrics implements EventListener {
                 () -> transport.statistics().outgoingConnections());
     }
 
-    static void showExpiry(Node node, MeterRegistry registry) {
+    static void registerExpiry(Node node, MeterRegistry registry) {
         Meters meters = new Meters(registry);
         meters.gauge(
                 "coterie.expiry.overdue.seconds",
@@ -123,7 +122,7 @@ final class NodeMetrics implements EventListener {
         meters.gauge(
                 "coterie.clock.age.seconds",
                 "Time since the leader last granted cluster time; NaN if it never did",
-                node.clock()::ageSeconds);
+                node.clock()::secondsSinceLastGrant);
     }
 
     /**
@@ -131,14 +130,14 @@ final class NodeMetrics implements EventListener {
      *
      * @return to be closed with the node, since the process keeps whoever listens to its collector
      */
-    static JvmGcMetrics showProcess(MeterRegistry registry) {
-        JvmGcMetrics collections = new JvmGcMetrics();
-        collections.bindTo(registry);
+    static JvmGcMetrics registerJvm(MeterRegistry registry) {
+        JvmGcMetrics gcMetrics = new JvmGcMetrics();
+        gcMetrics.bindTo(registry);
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
         new FileDescriptorMetrics().bindTo(registry);
         new UptimeMetrics().bindTo(registry);
-        return collections;
+        return gcMetrics;
     }
 }

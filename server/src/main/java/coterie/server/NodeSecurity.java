@@ -24,8 +24,8 @@ final class NodeSecurity {
     private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
 
     private final @Nullable CertificateReloader certificates;
-    private final PeerAuthenticator guard;
-    private final boolean needsTokens;
+    private final PeerAuthenticator authenticator;
+    private final boolean isExposedWithoutRootToken;
 
     NodeSecurity(NodeIdentity identity, SecuritySettings settings) throws StartException {
         Certificates.Source source = settings.tls();
@@ -40,47 +40,48 @@ final class NodeSecurity {
                             + FileProblem.reason(e),
                     e);
         }
-        this.guard =
+        this.authenticator =
                 new PeerAuthenticator(
                         certificates == null ? null : certificates::forPeers,
                         settings.secrets().lines(),
                         settings.rollout());
-        this.needsTokens =
+        this.isExposedWithoutRootToken =
                 Configuration.isExposed(identity.http()) && settings.rootTokens().isEmpty();
     }
 
-    PeerAuthenticator guard() {
-        return guard;
+    PeerAuthenticator authenticator() {
+        return authenticator;
     }
 
-    @Nullable ServerSSLOptions forClients() {
-        return certificates == null ? null : certificates.present().forClients();
+    @Nullable ServerSSLOptions httpTlsOptions() {
+        return certificates == null ? null : certificates.current().forClients();
     }
 
-    void show(MeterRegistry registry) {
+    void registerMetrics(MeterRegistry registry) {
         Meters meters = new Meters(registry);
         meters.gauge(
                 "coterie.certificate.expiry.timestamp.seconds",
                 "When the node's certificate expires; 0 without TLS",
-                () -> certificates == null ? 0 : certificates.present().expiry().getEpochSecond());
+                () -> certificates == null ? 0 : certificates.current().expiry().getEpochSecond());
     }
 
     /** From now on renewed certificates are taken up, until Vert.x is closed. */
-    void start(Vertx vertx, HttpListener http, ClusterMetadata agreed) {
-        if (needsTokens && agreed.credentials().isEmpty()) {
+    void start(Vertx vertx, HttpListener http, ClusterMetadata metadata) {
+        if (isExposedWithoutRootToken && metadata.credentials().isEmpty()) {
             LOG.warn(
                     "anybody who can reach the HTTP port has full access until 'coterie token"
                             + " create' creates an access token");
         }
-        CertificateReloader renewal = certificates;
-        if (renewal != null) {
+        CertificateReloader reloader = certificates;
+        if (reloader != null) {
             vertx.setPeriodic(
                     CertificateReloader.INTERVAL.toMillis(),
                     _ ->
-                            vertx.executeBlocking(renewal::renew)
+                            vertx.executeBlocking(reloader::reload)
                                     .compose(isRenewed ->
                                             isRenewed
-                                                    ? http.renew(renewal.present().forClients())
+                                                    ? http.updateCertificates(
+                                                            reloader.current().forClients())
                                                     : Future.<Void>succeededFuture())
                                     .onFailure(failure ->
                                             LOG.warn(

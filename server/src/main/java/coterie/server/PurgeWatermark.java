@@ -16,27 +16,27 @@ import java.util.Objects;
  */
 final class PurgeWatermark {
 
-    private static final long BETWEEN_SAVES_NANOS = 1_000_000_000L;
+    private static final long SAVE_INTERVAL_NANOS = 1_000_000_000L;
 
-    private final FileStateStore saved;
+    private final FileStateStore store;
     private final ShardLoop loop;
     private final long minAgeMillis;
-    private long atMillis;
-    private long upToMillis;
+    private long lastPurgeMillis;
+    private long purgedUpToMillis;
     private boolean isSaving;
 
     PurgeWatermark(DurableFile file, Duration minAge, ShardLoop loop) {
-        this.saved =
+        this.store =
                 new FileStateStore(file, "the time of the last tombstone purge", loop.mailbox());
         this.loop = loop;
         this.minAgeMillis = minAge.toMillis();
-        if (read(file) instanceof DurableFile.Sound sound
-                && sound.bytes().length >= 2 * Long.BYTES) {
-            ByteBuffer bytes = ByteBuffer.wrap(sound.bytes());
-            atMillis = bytes.getLong();
-            upToMillis = bytes.getLong();
+        if (read(file) instanceof DurableFile.Intact content
+                && content.bytes().length >= 2 * Long.BYTES) {
+            ByteBuffer bytes = ByteBuffer.wrap(content.bytes());
+            lastPurgeMillis = bytes.getLong();
+            purgedUpToMillis = bytes.getLong();
         } else {
-            collected();
+            recordPurge();
         }
     }
 
@@ -44,43 +44,45 @@ final class PurgeWatermark {
         try {
             return file.read();
         } catch (IOException _) {
-            return new DurableFile.Damaged();
+            return new DurableFile.Corrupt();
         }
     }
 
-    synchronized void collected() {
-        atMillis = Math.max(atMillis, System.currentTimeMillis());
-        upToMillis = Math.max(upToMillis, atMillis - minAgeMillis);
+    synchronized void recordPurge() {
+        lastPurgeMillis = Math.max(lastPurgeMillis, System.currentTimeMillis());
+        purgedUpToMillis = Math.max(purgedUpToMillis, lastPurgeMillis - minAgeMillis);
         if (!isSaving) {
-            saveIfAfter(0);
+            saveIfNewerThan(0);
         }
     }
 
-    private synchronized void saveIfAfter(long savedMillis) {
-        long present = atMillis;
-        isSaving = present > savedMillis;
+    private synchronized void saveIfNewerThan(long savedMillis) {
+        long latestMillis = lastPurgeMillis;
+        isSaving = latestMillis > savedMillis;
         if (isSaving) {
-            saved.save(
+            store.save(
                     ByteBuffer.allocate(2 * Long.BYTES)
-                            .putLong(present)
-                            .putLong(upToMillis)
+                            .putLong(latestMillis)
+                            .putLong(purgedUpToMillis)
                             .array(),
                     () ->
                             loop.environment()
-                                    .after(BETWEEN_SAVES_NANOS, () -> saveIfAfter(present)));
+                                    .schedule(
+                                            SAVE_INTERVAL_NANOS,
+                                            () -> saveIfNewerThan(latestMillis)));
         }
     }
 
-    synchronized BackupSource.Horizon horizon(ClusterMetadata agreed, String ring) {
-        return new BackupSource.Horizon(
-                Objects.toString(agreed.id(), ""),
+    synchronized BackupSource.RestoreConstraints horizon(ClusterMetadata metadata, String ring) {
+        return new BackupSource.RestoreConstraints(
+                Objects.toString(metadata.id(), ""),
                 ring,
-                !agreed.credentials().isEmpty(),
-                atMillis,
-                upToMillis);
+                !metadata.credentials().isEmpty(),
+                lastPurgeMillis,
+                purgedUpToMillis);
     }
 
     void abandon() {
-        saved.abandon();
+        store.abandon();
     }
 }

@@ -7,7 +7,7 @@ import coterie.replication.transport.PeerStatus;
 import coterie.replication.transport.PeerTransport;
 import coterie.replication.transport.RejectionReason;
 import coterie.ring.NodeId;
-import coterie.server.StartupProgress.Contact;
+import coterie.server.StartupProgress.ConnectionState;
 import coterie.storage.version.Value;
 import java.time.Duration;
 import java.util.Arrays;
@@ -32,53 +32,54 @@ final class Readiness {
      */
     static final Duration DUPLICATE_TIMEOUT = Duration.ofSeconds(15);
 
-    private static final long PAUSE_MILLIS = 5;
+    private static final long POLL_MILLIS = 5;
 
     private final Node node;
     private final PeerTransport transport;
     private final ReadinessGate gate;
-    private final RemovalWatcher farewells;
-    private final boolean bootstraps;
+    private final RemovalWatcher removalWatcher;
+    private final boolean isBootstrapping;
 
     /**
-     * @param bootstraps whether the node founds a cluster with this start
+     * @param isBootstrapping whether the node founds a cluster with this start
      */
     Readiness(
             Node node,
             PeerTransport transport,
             ReadinessGate gate,
-            RemovalWatcher farewells,
-            boolean bootstraps) {
+            RemovalWatcher removalWatcher,
+            boolean isBootstrapping) {
         this.node = node;
         this.transport = transport;
         this.gate = gate;
-        this.farewells = farewells;
-        this.bootstraps = bootstraps;
+        this.removalWatcher = removalWatcher;
+        this.isBootstrapping = isBootstrapping;
     }
 
     /**
      * Waits until the node may take requests, and lets them in.
      *
-     * @param running members that are known to be running
+     * @param runningMembers members that are known to be running
      * @return whether it does; it does not where it turned out to be no member
      */
-    boolean await(Set<NodeId> running) throws InterruptedException {
+    boolean await(Set<NodeId> runningMembers) throws InterruptedException {
         long startedNanos = System.nanoTime();
-        while (!gate.isOpen() && !gate.isClosedForGood()) {
+        while (!gate.isOpen() && !gate.isPermanentlyClosed()) {
             long waitedNanos = System.nanoTime() - startedNanos;
             List<PeerStatus> peers = transport.peers();
-            PeerStatus rejects = rejecting(peers);
-            if (rejects != null) {
-                gate.stayClosed("the node is starting: " + rejects.rejectionDetail());
-                if (rejects.rejection() == RejectionReason.RUNS_TWICE
+            PeerStatus rejectingPeer = findRejectingPeer(peers);
+            if (rejectingPeer != null) {
+                gate.updateClosedReason("the node is starting: " + rejectingPeer.rejectionDetail());
+                if (rejectingPeer.rejection() == RejectionReason.DUPLICATE_PROCESS
                         && waitedNanos >= DUPLICATE_TIMEOUT.toNanos()) {
-                    farewells.runsTwice(rejects.id(), rejects.rejectionDetail());
+                    removalWatcher.onDuplicateProcess(
+                            rejectingPeer.id(), rejectingPeer.rejectionDetail());
                 }
-            } else if (waitedNanos >= progress(peers, running).timeout().toNanos()) {
+            } else if (waitedNanos >= progress(peers, runningMembers).timeout().toNanos()) {
                 gate.open();
                 break;
             }
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(POLL_MILLIS);
         }
         return gate.isOpen();
     }
@@ -87,54 +88,55 @@ final class Readiness {
      * A peer whose rejection counts for all, or null. What other reasons say may be true of the
      * peer as well as of this node, so they count only where nobody lets this node in.
      */
-    private @Nullable PeerStatus rejecting(List<PeerStatus> peers) {
-        boolean isLetIn = peers.stream().anyMatch(PeerStatus::connected);
+    private @Nullable PeerStatus findRejectingPeer(List<PeerStatus> peers) {
+        boolean isAdmitted = peers.stream().anyMatch(PeerStatus::connected);
         for (PeerStatus peer : peers) {
-            boolean counts =
+            boolean blocksStartup =
                     switch (peer.rejection()) {
-                        case FORMER_MEMBER, RUNS_TWICE -> true;
-                        case UNKNOWN_NODE, OTHER_FOUNDERS, INCOMPATIBLE_VERSION -> !isLetIn;
+                        case FORMER_MEMBER, DUPLICATE_PROCESS -> true;
+                        case UNKNOWN_NODE, OTHER_INITIAL_MEMBERS, INCOMPATIBLE_VERSION ->
+                                !isAdmitted;
                         // A member goes on alone where its peers' addresses were given to others.
-                        case OTHER_CLUSTER, UNTRUSTED -> !isLetIn && bootstraps;
+                        case OTHER_CLUSTER, UNTRUSTED -> !isAdmitted && isBootstrapping;
                         case null, default -> false;
                     };
-            if (counts) {
+            if (blocksStartup) {
                 return peer;
             }
         }
         return null;
     }
 
-    private StartupProgress progress(List<PeerStatus> peers, Set<NodeId> running) {
+    private StartupProgress progress(List<PeerStatus> peers, Set<NodeId> runningMembers) {
         long now = transport.shards().getFirst().environment().nanos();
         return new StartupProgress(
-                peers.stream().map(peer -> contact(peer, running)).toList(),
+                peers.stream().map(peer -> connectionState(peer, runningMembers)).toList(),
                 node.mayServeStrict(now),
-                node.hasLease(now) && hasAllFeatures(),
+                node.hasLease(now) && areSupportedFeaturesEnabled(),
                 node.isVerified());
     }
 
-    private static Contact contact(PeerStatus peer, Set<NodeId> running) {
+    private static ConnectionState connectionState(PeerStatus peer, Set<NodeId> runningMembers) {
         if (peer.connected()) {
-            return Contact.CONNECTED;
+            return ConnectionState.CONNECTED;
         }
-        if (running.contains(peer.id())) {
-            return Contact.EXPECTED;
+        if (runningMembers.contains(peer.id())) {
+            return ConnectionState.EXPECTED;
         }
-        return peer.tried() ? Contact.ABSENT : Contact.UNTRIED;
+        return peer.connectionAttempted() ? ConnectionState.ABSENT : ConnectionState.UNTRIED;
     }
 
     /** True also while the upgrade cannot become final, because waiting would not help then. */
-    private boolean hasAllFeatures() {
+    private boolean areSupportedFeaturesEnabled() {
         // A lease can bring the cluster time before this node has learned of the upgrade.
-        boolean awaitsUpgrade =
+        boolean isUpgradePending =
                 Arrays.stream(ClusterVersion.values())
                         .anyMatch(version ->
-                                !node.agreed().supports(version)
+                                !node.metadata().supports(version)
                                         && node.allSupport(version, List.of()));
-        boolean awaitsTime =
+        boolean isClusterTimePending =
                 node.clusterMillis() == Value.NO_TIME
-                        && node.agreed().supports(ClusterVersion.V0_3);
-        return !awaitsUpgrade && !awaitsTime;
+                        && node.metadata().supports(ClusterVersion.V0_3);
+        return !isUpgradePending && !isClusterTimePending;
     }
 }

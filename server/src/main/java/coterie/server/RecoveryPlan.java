@@ -15,24 +15,25 @@ import java.util.TreeSet;
 /**
  * The plan for recovering the metadata log from a set of surviving nodes.
  *
- * @param cluster the cluster to recover
- * @param longest the survivor whose log is used
+ * @param clusterId the cluster to recover
+ * @param logSource the survivor whose log is used
  * @param voters the new voters: nodes whose data directories are on this machine
- * @param absent the members whose state was not provided; metadata that only they have is lost
+ * @param absentMembers the members whose state was not provided; metadata that only they have is
+ *     lost
  * @param epoch the epoch at which the ring continues
  */
 public record RecoveryPlan(
-        ClusterId cluster,
-        Survivor longest,
+        ClusterId clusterId,
+        Survivor logSource,
         List<NodeId> voters,
-        SortedSet<NodeId> absent,
+        SortedSet<NodeId> absentMembers,
         Epoch epoch) {
 
     /**
      * How far the ring's epoch goes ahead: further than those who were given up can have come
      * without the survivors, so that what they served by is of no account from then on.
      */
-    static final long EPOCHS_AHEAD = 1_000_000;
+    static final long EPOCH_INCREMENT = 1_000_000;
 
     /** More voters would make no difference worth their messages. */
     private static final int MAX_VOTERS = 5;
@@ -48,89 +49,90 @@ public record RecoveryPlan(
      *     survivors don't go together
      */
     static RecoveryPlan of(List<Survivor> survivors) throws StartException {
-        Survivor longest = longest(survivors);
-        ClusterMetadata state = longest.knows().state();
-        if (state == null) {
+        Survivor logSource = survivorWithLatestLog(survivors);
+        ClusterMetadata metadata = logSource.log().state();
+        if (metadata == null) {
             throw new StartException("none of these nodes has cluster metadata");
         }
-        SortedSet<NodeId> absent = new TreeSet<>(state.membership().states().keySet());
-        List<NodeId> here = new ArrayList<>();
+        SortedSet<NodeId> absentMembers = new TreeSet<>(metadata.membership().states().keySet());
+        List<NodeId> localNodes = new ArrayList<>();
         for (Survivor survivor : survivors) {
-            check(survivor, longest);
-            if (!absent.remove(survivor.node())) {
+            requireSameCluster(survivor, logSource);
+            if (!absentMembers.remove(survivor.node())) {
                 throw new StartException(
                         survivor.node()
                                 + " ("
                                 + survivor.path()
                                 + ") is no longer a member: omit it");
             }
-            if (survivor.isHere()) {
-                here.add(survivor.node());
+            if (survivor.isLocal()) {
+                localNodes.add(survivor.node());
             }
         }
-        if (here.isEmpty()) {
+        if (localNodes.isEmpty()) {
             throw new StartException("none of the given data directories can continue the cluster");
         }
-        rejectIfTheyAgree(survivors, longest);
+        rejectIfMajoritySurvives(survivors, logSource);
         return new RecoveryPlan(
-                longest.knownAs(),
-                longest,
-                voters(here),
-                absent,
-                new Epoch(state.membership().epoch().value() + EPOCHS_AHEAD));
+                logSource.effectiveClusterId(),
+                logSource,
+                chooseVoters(localNodes),
+                absentMembers,
+                new Epoch(metadata.membership().epoch().value() + EPOCH_INCREMENT));
     }
 
-    private static Survivor longest(List<Survivor> survivors) {
+    private static Survivor survivorWithLatestLog(List<Survivor> survivors) {
         return survivors.stream()
                 .max(
-                        Comparator.comparing((Survivor survivor) -> survivor.knows().generation())
-                                .thenComparingLong(survivor -> survivor.knows().slots()))
+                        Comparator.comparing((Survivor survivor) -> survivor.log().generation())
+                                .thenComparingLong(survivor -> survivor.log().entryCount()))
                 .orElseThrow();
     }
 
-    private static void check(Survivor survivor, Survivor longest) throws StartException {
-        if (!survivor.goesWith(longest)) {
+    private static void requireSameCluster(Survivor survivor, Survivor logSource)
+            throws StartException {
+        if (!survivor.mayShareClusterWith(logSource)) {
             throw new StartException(
                     survivor.path()
                             + " belongs to the cluster "
-                            + survivor.knownAs()
+                            + survivor.effectiveClusterId()
                             + ", but "
-                            + longest.path()
+                            + logSource.path()
                             + " belongs to the cluster "
-                            + longest.knownAs());
+                            + logSource.effectiveClusterId());
         }
     }
 
     /** A majority of the voters needs no recovery, and would be split from the rest by one. */
-    private static void rejectIfTheyAgree(List<Survivor> survivors, Survivor longest)
+    private static void rejectIfMajoritySurvives(List<Survivor> survivors, Survivor logSource)
             throws StartException {
-        StoredLogSummary knows = longest.knows();
+        StoredLogSummary log = logSource.log();
         int votes = 0;
         for (Survivor survivor : survivors) {
-            boolean isOfThese =
-                    survivor.knows().generation().equals(knows.generation())
-                            && knows.voters().contains(survivor.node());
-            votes += isOfThese && survivor.knows().mayVote() ? 1 : 0;
+            boolean isCurrentVoter =
+                    survivor.log().generation().equals(log.generation())
+                            && log.voters().contains(survivor.node());
+            votes += isCurrentVoter && survivor.log().mayVote() ? 1 : 0;
         }
-        if (votes >= knows.voters().majority()) {
+        if (votes >= log.voters().majority()) {
             throw new StartException(
                     "these nodes include "
                             + votes
                             + " of the voters "
-                            + knows.voters().nodes()
+                            + log.voters().nodes()
                             + ", which is a majority. Start them, and the cluster recovers by"
                             + " itself; nothing was changed");
         }
     }
 
     /** An odd number bears as many failures as the even one above it; two keep each other's log. */
-    private static List<NodeId> voters(List<NodeId> here) {
-        int count = Math.min(MAX_VOTERS, here.size());
-        return here.stream().sorted().limit(count == 4 ? 3 : count).toList();
+    private static List<NodeId> chooseVoters(List<NodeId> localNodes) {
+        int count = Math.min(MAX_VOTERS, localNodes.size());
+        return localNodes.stream().sorted().limit(count == 4 ? 3 : count).toList();
     }
 
     /** The generation that ends. */
     public Generation generation() {
-        return longest.knows().generation();
+        return logSource.log().generation();
     }
 }

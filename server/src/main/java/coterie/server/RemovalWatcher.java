@@ -27,9 +27,9 @@ import java.util.function.Consumer;
 final class RemovalWatcher implements PeerListener {
 
     /** How long a node that was given up answers why it serves no more. */
-    static final Duration LAST_WORDS = Duration.ofSeconds(2);
+    static final Duration SHUTDOWN_DELAY = Duration.ofSeconds(2);
 
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
 
     /** How long founders may take to let in one who has forgotten that they have founded. */
     private static final Duration INITIAL_MEMBERS_TIMEOUT = Duration.ofSeconds(3);
@@ -38,15 +38,15 @@ final class RemovalWatcher implements PeerListener {
     private final PeerTransport transport;
     private final ReadinessGate gate;
     private final Consumer<RemovalNotice> listener;
-    private final boolean bootstraps;
+    private final boolean isBootstrapping;
     private final ShardLoop loop;
-    private ClusterMetadata known;
-    private boolean isTurnedAway;
-    private boolean isSaid;
+    private ClusterMetadata metadata;
+    private boolean isRejected;
+    private boolean isReported;
 
     /**
      * @param metadataLog that has not started
-     * @param bootstraps whether it founds a cluster with this start
+     * @param isBootstrapping whether it founds a cluster with this start
      * @param gate closed when there is something to say
      * @param listener hears of it, on the first loop
      */
@@ -54,73 +54,77 @@ final class RemovalWatcher implements PeerListener {
             Node node,
             PeerTransport transport,
             MetadataLog metadataLog,
-            boolean bootstraps,
+            boolean isBootstrapping,
             ReadinessGate gate,
             Consumer<RemovalNotice> listener) {
         this.node = node;
         this.transport = transport;
-        this.bootstraps = bootstraps;
+        this.isBootstrapping = isBootstrapping;
         this.gate = gate;
         this.listener = listener;
         this.loop = transport.shards().getFirst();
-        this.known = node.agreed();
-        metadataLog.follow(this::agreed);
+        this.metadata = node.metadata();
+        metadataLog.addMetadataListener(this::onMetadata);
     }
 
     /** The directory may know it already. */
     void start() {
-        loop.mailbox().post(() -> agreed(known));
+        loop.mailbox().post(() -> onMetadata(metadata));
     }
 
-    private void agreed(ClusterMetadata state) {
+    private void onMetadata(ClusterMetadata state) {
         NodeId self = node.self();
-        if (state.membership().former().contains(self)) {
-            boolean leaves = isLeaving(known.membership()) || isServingStandby();
-            say(
-                    leaves ? RemovalNotice.Kind.IN_ORDER : RemovalNotice.Kind.GIVEN_UP,
-                    leaves
+        if (state.membership().formerMembers().contains(self)) {
+            boolean isGraceful = isLeaving(metadata.membership()) || isServingStandby();
+            reportRemoval(
+                    isGraceful ? RemovalNotice.Kind.LEFT_GRACEFULLY : RemovalNotice.Kind.REMOVED,
+                    isGraceful
                             ? self + " has left the cluster and handed over its data"
                             : self
                                     + " is no longer a member of the cluster: it has left or was"
                                     + " removed, and its id cannot be reused");
         }
-        known = state;
+        metadata = state;
     }
 
     /** A standby has nothing to hand over, so it leaves in a single step. */
     private boolean isServingStandby() {
-        return gate.isOpen() && known.membership().states().get(node.self()) == MemberState.STANDBY;
+        return gate.isOpen()
+                && metadata.membership().states().get(node.self()) == MemberState.STANDBY;
     }
 
     /** Whether this node hands over what it has, and is gone with the next epoch. */
     private boolean isLeaving(Membership membership) {
-        PendingRingChange change = membership.undertaking();
+        PendingRingChange change = membership.pendingChange();
         return change != null
                 && change.step() == PendingRingChange.Step.SWITCH
                 && !change.isCancelled()
-                && change.change().departing().contains(node.self())
-                && !change.change().givesUpDeparting();
+                && change.change().departingMembers().contains(node.self())
+                && !change.change().treatsDepartingAsDead();
     }
 
     @Override
-    public void turnedAway(NodeId by, String detail) {
-        node.peerListener().turnedAway(by, detail);
+    public void onRejectedAsFormerMember(NodeId peer, String detail) {
+        node.peerListener().onRejectedAsFormerMember(peer, detail);
         loop.mailbox()
                 .post(() -> {
-                    if (!isTurnedAway) {
-                        isTurnedAway = true;
-                        judge(by + " says: " + detail);
+                    if (!isRejected) {
+                        isRejected = true;
+                        reportOnceDisconnected(peer + " says: " + detail);
                     }
                 });
     }
 
     /** As long as anybody lets it in, the one that does not may be mistaken, or ahead. */
-    private void judge(String words) {
+    private void reportOnceDisconnected(String message) {
         if (transport.peers().stream().anyMatch(PeerStatus::connected)) {
-            loop.environment().after(PAUSE.toNanos(), () -> judge(words));
+            loop.environment()
+                    .schedule(RECHECK_INTERVAL.toNanos(), () -> reportOnceDisconnected(message));
         } else {
-            boolean inOrder = isLeaving(known.membership()) && hasHandedOver();
-            say(inOrder ? RemovalNotice.Kind.IN_ORDER : RemovalNotice.Kind.GIVEN_UP, words);
+            boolean isGraceful = isLeaving(metadata.membership()) && hasHandedOver();
+            reportRemoval(
+                    isGraceful ? RemovalNotice.Kind.LEFT_GRACEFULLY : RemovalNotice.Kind.REMOVED,
+                    message);
         }
     }
 
@@ -128,14 +132,17 @@ final class RemovalWatcher implements PeerListener {
      * The other members talk to another process of this node's name. This one is the second, since
      * it has never served.
      */
-    void runsTwice(NodeId by, String detail) {
-        loop.mailbox().post(() -> say(RemovalNotice.Kind.RUNS_TWICE, by + " says: " + detail));
+    void onDuplicateProcess(NodeId peer, String detail) {
+        loop.mailbox()
+                .post(() ->
+                        reportRemoval(
+                                RemovalNotice.Kind.DUPLICATE_PROCESS, peer + " says: " + detail));
     }
 
     private boolean hasHandedOver() {
         return node.transfers().stream()
                 .allMatch(shard ->
-                        shard.epoch().equals(known.membership().epoch())
+                        shard.epoch().equals(metadata.membership().epoch())
                                 && shard.handoversLeft() == 0);
     }
 
@@ -145,52 +152,57 @@ final class RemovalWatcher implements PeerListener {
      * cluster, it believes that.
      */
     @Override
-    public void ahead(NodeId stranger, Epoch epoch) {
-        node.peerListener().ahead(stranger, epoch);
-        if (bootstraps) {
-            long timeout = transport.peers().isEmpty() ? 0 : INITIAL_MEMBERS_TIMEOUT.toNanos();
+    public void onUnknownNodeWithNewerEpoch(NodeId unknownNode, Epoch epoch) {
+        node.peerListener().onUnknownNodeWithNewerEpoch(unknownNode, epoch);
+        if (isBootstrapping) {
+            long delayNanos = transport.peers().isEmpty() ? 0 : INITIAL_MEMBERS_TIMEOUT.toNanos();
             loop.mailbox()
-                    .post(() -> loop.environment().after(timeout, () -> believe(stranger, epoch)));
+                    .post(() ->
+                            loop.environment()
+                                    .schedule(
+                                            delayNanos,
+                                            () -> checkRepeatedBootstrap(unknownNode, epoch)));
         }
     }
 
-    private void believe(NodeId stranger, Epoch epoch) {
-        boolean isLetIn = transport.peers().stream().anyMatch(PeerStatus::connected);
-        if (!isLetIn && known.membership().epoch().equals(Epoch.FIRST)) {
-            say(
-                    RemovalNotice.Kind.FORGETFUL,
+    private void checkRepeatedBootstrap(NodeId unknownNode, Epoch epoch) {
+        boolean isAdmitted = transport.peers().stream().anyMatch(PeerStatus::connected);
+        if (!isAdmitted && metadata.membership().epoch().equals(Epoch.FIRST)) {
+            reportRemoval(
+                    RemovalNotice.Kind.BOOTSTRAPPED_AGAIN,
                     "the data directory of %1$s was empty, but its cluster is not new: %2$s"
-                                    .formatted(node.self(), stranger)
+                                    .formatted(node.self(), unknownNode)
                             + " is at epoch "
                             + epoch
                             + ". Start with an empty data directory, and --join with the peer"
                             + " address of "
-                            + stranger);
+                            + unknownNode);
         }
     }
 
-    private void say(RemovalNotice.Kind kind, String words) {
-        if (!isSaid) {
-            isSaid = true;
-            gate.close(words);
-            RemovalNotice farewell = new RemovalNotice(kind, words);
-            long timeout = kind == RemovalNotice.Kind.IN_ORDER ? 0 : LAST_WORDS.toNanos();
-            loop.environment().after(timeout, () -> listener.accept(farewell));
+    private void reportRemoval(RemovalNotice.Kind kind, String message) {
+        if (!isReported) {
+            isReported = true;
+            gate.close(message);
+            RemovalNotice notice = new RemovalNotice(kind, message);
+            long delayNanos =
+                    kind == RemovalNotice.Kind.LEFT_GRACEFULLY ? 0 : SHUTDOWN_DELAY.toNanos();
+            loop.environment().schedule(delayNanos, () -> listener.accept(notice));
         }
     }
 
     @Override
-    public void received(NodeId from, Message message) {
-        node.peerListener().received(from, message);
+    public void onMessage(NodeId from, Message message) {
+        node.peerListener().onMessage(from, message);
     }
 
     @Override
-    public void connected(NodeId peer) {
-        node.peerListener().connected(peer);
+    public void onConnected(NodeId peer) {
+        node.peerListener().onConnected(peer);
     }
 
     @Override
-    public void disconnected(NodeId peer) {
-        node.peerListener().disconnected(peer);
+    public void onDisconnected(NodeId peer) {
+        node.peerListener().onDisconnected(peer);
     }
 }

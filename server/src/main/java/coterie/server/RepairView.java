@@ -6,7 +6,7 @@ import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.storage.Mailbox;
 import coterie.storage.PendingRepair;
 import coterie.storage.ShardMap;
@@ -26,38 +26,38 @@ final class RepairView implements RepairStatus {
 
     private final Node node;
     private final List<StorageEngine> engines;
-    private final List<Mailbox> loops;
+    private final List<Mailbox> mailboxes;
 
-    RepairView(Node node, List<StorageEngine> engines, List<Mailbox> loops) {
+    RepairView(Node node, List<StorageEngine> engines, List<Mailbox> mailboxes) {
         this.node = node;
         this.engines = engines;
-        this.loops = loops;
+        this.mailboxes = mailboxes;
     }
 
     @Override
-    public List<HintCount> hints() {
-        SortedMap<NodeId, HintCount> all = new TreeMap<>();
+    public List<HintBacklog> hints() {
+        SortedMap<NodeId, HintBacklog> countsByTarget = new TreeMap<>();
         for (StorageEngine engine : engines) {
-            for (HintCount count : engine.hintCounts()) {
-                all.merge(count.target(), count, RepairView::sum);
+            for (HintBacklog count : engine.hintBacklogs()) {
+                countsByTarget.merge(count.target(), count, RepairView::sum);
             }
         }
-        return List.copyOf(all.values());
+        return List.copyOf(countsByTarget.values());
     }
 
-    private static HintCount sum(HintCount one, HintCount other) {
-        return new HintCount(
-                one.target(),
-                one.hints() + other.hints(),
-                one.bytes() + other.bytes(),
-                Math.min(one.oldestSinceMillis(), other.oldestSinceMillis()));
+    private static HintBacklog sum(HintBacklog first, HintBacklog second) {
+        return new HintBacklog(
+                first.target(),
+                first.hints() + second.hints(),
+                first.bytes() + second.bytes(),
+                Math.min(first.oldestCreatedAtMillis(), second.oldestCreatedAtMillis()));
     }
 
     @Override
-    public SortedSet<PendingRepair> owed() {
-        SortedSet<PendingRepair> all = new TreeSet<>();
-        engines.forEach(engine -> all.addAll(engine.owed().keySet()));
-        return all;
+    public SortedSet<PendingRepair> pendingRepairs() {
+        SortedSet<PendingRepair> pending = new TreeSet<>();
+        engines.forEach(engine -> pending.addAll(engine.pendingRepairs().keySet()));
+        return pending;
     }
 
     @Override
@@ -67,7 +67,7 @@ final class RepairView implements RepairStatus {
 
     @Override
     public AntiEntropyStatus antiEntropy() {
-        return node.repair().antiEntropy();
+        return node.repair().antiEntropyStatus();
     }
 
     @Override
@@ -81,27 +81,28 @@ final class RepairView implements RepairStatus {
     }
 
     @Override
-    public void comparisons(Consumer<Comparisons> listener) {
-        node.repair().exchanges(exchanges -> withTrees(exchanges, listener));
+    public void collectRepairState(Consumer<RepairState> listener) {
+        node.repair().peerStatuses(peerStatuses -> countTrustedTrees(peerStatuses, listener));
     }
 
-    private void withTrees(List<PeerRepairStatus> exchanges, Consumer<Comparisons> listener) {
+    private void countTrustedTrees(
+            List<PeerRepairStatus> peerStatuses, Consumer<RepairState> listener) {
         List<PartitionId> partitions =
-                exchanges.stream().map(PeerRepairStatus::partition).distinct().toList();
+                peerStatuses.stream().map(PeerRepairStatus::partition).distinct().toList();
         if (partitions.isEmpty()) {
-            listener.accept(new Comparisons(exchanges, 0, 0));
+            listener.accept(new RepairState(peerStatuses, 0, 0));
             return;
         }
         ShardMap shards = new ShardMap(engines.size());
         AtomicInteger trusted = new AtomicInteger();
-        AtomicInteger missing = new AtomicInteger(partitions.size());
-        Consumer<Boolean> answered =
+        AtomicInteger remaining = new AtomicInteger(partitions.size());
+        Consumer<Boolean> onTreeResult =
                 isTrusted -> {
                     trusted.addAndGet(isTrusted ? 1 : 0);
-                    if (missing.decrementAndGet() == 0) {
+                    if (remaining.decrementAndGet() == 0) {
                         listener.accept(
-                                new Comparisons(
-                                        exchanges,
+                                new RepairState(
+                                        peerStatuses,
                                         trusted.get(),
                                         partitions.size() - trusted.get()));
                     }
@@ -109,13 +110,14 @@ final class RepairView implements RepairStatus {
         for (PartitionId partition : partitions) {
             int shard = shards.shardOf(partition);
             TreeQuery root = TreeQuery.root(partition, 1);
-            loops.get(shard)
+            mailboxes
+                    .get(shard)
                     .post(() ->
                             engines.get(shard)
-                                    .tree(
+                                    .readTreeNode(
                                             root,
                                             view ->
-                                                    answered.accept(
+                                                    onTreeResult.accept(
                                                             view != null && view.trusted())));
         }
     }

@@ -41,50 +41,53 @@ public final class Restore {
      */
     private static final long EPOCHS_SKIPPED = 1_000_000;
 
-    private static final int VOTERS = 3;
+    private static final int VOTER_COUNT = 3;
     private static final long NEARLY_FULL_BYTES = 16 << 20;
-    private static final String INSTEAD =
+    private static final String ALTERNATIVES_ADVICE =
             "; start the node with an empty data directory and --join, or restore with"
                     + " --whole-cluster";
 
-    private static final Comparator<BackupFile> BY_AGREEMENT =
-            Comparator.comparing((BackupFile one) -> one.agreed().membership().epoch())
-                    .thenComparing(one -> one.metadataLog().slot());
+    private static final Comparator<BackupFile> BY_METADATA_VERSION =
+            Comparator.comparing((BackupFile backup) -> backup.metadata().membership().epoch())
+                    .thenComparing(backup -> backup.metadataLog().slot());
 
     private Restore() {}
 
     /**
      * For a node that comes back into its running cluster.
      *
-     * @param others what each other member says now
+     * @param peerPurgeStates what each other member says now
      */
-    public static void alone(
-            BackupFile backup, Map<String, BackupSource.Horizon> others, Path directory)
+    public static void singleNode(
+            BackupFile backup,
+            Map<String, BackupSource.RestoreConstraints> peerPurgeStates,
+            Path directory)
             throws IOException {
         BackupFile.Manifest manifest = backup.manifest();
-        for (Map.Entry<String, BackupSource.Horizon> other : others.entrySet()) {
-            BackupSource.Horizon horizon = other.getValue();
-            if (!backup.mayBeOf(horizon.cluster()) || !horizon.ring().equals(manifest.ring())) {
+        for (Map.Entry<String, BackupSource.RestoreConstraints> peer : peerPurgeStates.entrySet()) {
+            BackupSource.RestoreConstraints purgeState = peer.getValue();
+            if (!backup.mayBelongTo(purgeState.cluster())
+                    || !purgeState.ring().equals(manifest.ring())) {
                 throw new IOException(
                         "the backup belongs to another cluster, or the ring has changed since"
-                                + INSTEAD);
+                                + ALTERNATIVES_ADVICE);
             }
-            if (horizon.hasTokens() && backup.agreed().credentials().isEmpty()) {
+            if (purgeState.hasTokens() && backup.metadata().credentials().isEmpty()) {
                 throw new IOException(
                         "the backup predates the first access token, so its node could run without"
                                 + " authentication"
-                                + INSTEAD);
+                                + ALTERNATIVES_ADVICE);
             }
-            if (mayBringBack(manifest, horizon)) {
+            if (mayResurrectDeletes(manifest, purgeState)) {
                 throw new IOException(
                         "the backup of "
                                 + Instant.ofEpochMilli(manifest.takenAtMillis())
                                 + " may lack tombstones that "
-                                + other.getKey()
+                                + peer.getKey()
                                 + " had purged by "
-                                + Instant.ofEpochMilli(horizon.collectedAtMillis())
+                                + Instant.ofEpochMilli(purgeState.collectedAtMillis())
                                 + ", so deleted values would reappear"
-                                + INSTEAD);
+                                + ALTERNATIVES_ADVICE);
             }
         }
         write(
@@ -100,9 +103,10 @@ public final class Restore {
      * The node took part in each collection before its backup, and held each tombstone stored
      * before it was last verified.
      */
-    static boolean mayBringBack(BackupFile.Manifest backup, BackupSource.Horizon horizon) {
-        return horizon.collectedAtMillis() >= backup.takenAtMillis()
-                && horizon.collectedUpToMillis() >= backup.verifiedAtMillis();
+    static boolean mayResurrectDeletes(
+            BackupFile.Manifest backup, BackupSource.RestoreConstraints purgeState) {
+        return purgeState.collectedAtMillis() >= backup.takenAtMillis()
+                && purgeState.collectedUpToMillis() >= backup.verifiedAtMillis();
     }
 
     /**
@@ -113,45 +117,48 @@ public final class Restore {
      * @param node that starts without data if none of the backups is its own
      * @return the new cluster's id
      */
-    public static ClusterId withAll(List<BackupFile> backups, NodeId node, Path directory)
+    public static ClusterId wholeCluster(List<BackupFile> backups, NodeId node, Path directory)
             throws IOException {
-        BackupFile newest = newest(backups);
+        BackupFile newest = newestBackup(backups);
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
         backups.forEach(backup -> byNode.put(backup.manifest().node(), backup));
-        ClusterMetadata was = newest.agreed();
-        if (!was.membership().states().containsKey(node)) {
+        ClusterMetadata oldMetadata = newest.metadata();
+        if (!oldMetadata.membership().states().containsKey(node)) {
             throw new IOException(
-                    node + " is not one of the members " + was.membership().states().keySet());
+                    node
+                            + " is not one of the members "
+                            + oldMetadata.membership().states().keySet());
         }
-        String all =
+        String fingerprint =
                 byNode.values().stream()
                         .map(BackupFile::manifest)
-                        .map(one -> one.ring() + one.node() + " " + one.takenAtMillis())
+                        .map(manifest ->
+                                manifest.ring() + manifest.node() + " " + manifest.takenAtMillis())
                         .collect(Collectors.joining());
         ClusterId id =
                 new ClusterId(
                         HexFormat.of()
                                 .toHexDigits(
-                                        UUID.nameUUIDFromBytes(all.getBytes(UTF_8))
+                                        UUID.nameUUIDFromBytes(fingerprint.getBytes(UTF_8))
                                                 .getMostSignificantBits()));
-        Epoch epoch = new Epoch(was.membership().epoch().value() + EPOCHS_SKIPPED);
-        ClusterMetadata fromScratch =
+        Epoch epoch = new Epoch(oldMetadata.membership().epoch().value() + EPOCHS_SKIPPED);
+        ClusterMetadata newMetadata =
                 new ClusterMetadata(
-                                was.membership(),
-                                was.addresses(),
-                                was.buckets(),
+                                oldMetadata.membership(),
+                                oldMetadata.addresses(),
+                                oldMetadata.buckets(),
                                 id,
-                                was.strong(),
-                                was.credentials(),
-                                was.lease(),
-                                was.version())
+                                oldMetadata.strong(),
+                                oldMetadata.credentials(),
+                                oldMetadata.lease(),
+                                oldMetadata.version())
                         .apply(new Command.NewGeneration(epoch))
                         .state();
         write(
                 byNode.getOrDefault(node.value(), newest),
                 id,
                 node,
-                BootstrapSnapshot.snapshot(fromScratch, VOTERS),
+                BootstrapSnapshot.snapshot(newMetadata, VOTER_COUNT),
                 false,
                 directory);
         return id;
@@ -160,17 +167,20 @@ public final class Restore {
     /**
      * The backup with the newest cluster metadata. Fails unless all are of one cluster and ring.
      */
-    static BackupFile newest(List<BackupFile> backups) throws IOException {
+    static BackupFile newestBackup(List<BackupFile> backups) throws IOException {
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
         for (BackupFile backup : backups) {
-            BackupFile twice = byNode.put(backup.manifest().node(), backup);
-            if (twice != null) {
+            BackupFile duplicate = byNode.put(backup.manifest().node(), backup);
+            if (duplicate != null) {
                 throw new IOException(
-                        twice.path() + " and " + backup.path() + " are backups of the same node");
+                        duplicate.path()
+                                + " and "
+                                + backup.path()
+                                + " are backups of the same node");
             }
             for (BackupFile other : backups) {
-                ClusterId id = other.agreed().id();
-                if ((id != null && !backup.mayBeOf(id.value()))
+                ClusterId id = other.metadata().id();
+                if ((id != null && !backup.mayBelongTo(id.value()))
                         || !backup.manifest().ring().equals(other.manifest().ring())) {
                     throw new IOException(
                             backup.path()
@@ -180,74 +190,74 @@ public final class Restore {
                 }
             }
         }
-        return Collections.max(byNode.values(), BY_AGREEMENT);
+        return Collections.max(byNode.values(), BY_METADATA_VERSION);
     }
 
     /** What an operator has to know who restores a whole cluster from these. */
     public static List<String> warnings(List<BackupFile> backups) {
         List<String> warnings = new ArrayList<>();
-        ClusterMetadata agreed = Collections.max(backups, BY_AGREEMENT).agreed();
-        Set<NodeId> lacking = new TreeSet<>(agreed.membership().states().keySet());
-        backups.forEach(backup -> lacking.remove(new NodeId(backup.manifest().node())));
-        if (!lacking.isEmpty()) {
+        ClusterMetadata metadata = Collections.max(backups, BY_METADATA_VERSION).metadata();
+        Set<NodeId> missing = new TreeSet<>(metadata.membership().states().keySet());
+        backups.forEach(backup -> missing.remove(new NodeId(backup.manifest().node())));
+        if (!missing.isEmpty()) {
             warnings.add(
                     "there is no backup of "
-                            + lacking
+                            + missing
                             + "; restore them with the same command, and they start without data");
         }
-        LongSummaryStatistics taken =
+        LongSummaryStatistics backupTimes =
                 backups.stream()
                         .mapToLong(backup -> backup.manifest().takenAtMillis())
                         .summaryStatistics();
         warnings.add(
                 "the backups are from "
-                        + Instant.ofEpochMilli(taken.getMin())
+                        + Instant.ofEpochMilli(backupTimes.getMin())
                         + " to "
-                        + Instant.ofEpochMilli(taken.getMax())
+                        + Instant.ofEpochMilli(backupTimes.getMax())
                         + "; writes and deletes in that period may or may not be included");
-        if (agreed.strong().areInUse()) {
+        if (metadata.strong().isInUse()) {
             warnings.add(
                     "transactions in that period may be included partially, and locks will reissue"
                             + " later fencing tokens");
         }
-        if (!agreed.credentials().isEmpty()) {
+        if (!metadata.credentials().isEmpty()) {
             warnings.add(
                     "these access tokens are valid, including any that were revoked since: "
-                            + agreed.credentials().keySet());
+                            + metadata.credentials().keySet());
         }
         return warnings;
     }
 
     private static void write(
             BackupFile backup,
-            ClusterId founded,
+            ClusterId bootstrapId,
             NodeId node,
             Snapshot metadataLog,
-            boolean isAlone,
+            boolean isSingleNode,
             Path directory)
             throws IOException {
         BackupFile.Manifest manifest = backup.manifest();
-        boolean isOwn = manifest.node().equals(node.value());
-        if (isOwn) {
+        boolean isOwnBackup = manifest.node().equals(node.value());
+        if (isOwnBackup) {
             backup.check();
         }
         try (RestoreTarget _ = RestoreTarget.begin(directory);
-                LockedDirectory claimed = LockedDirectory.claim(directory)) {
-            for (int next = 0; isOwn && next < manifest.shards(); next++) {
+                LockedDirectory locked = LockedDirectory.acquire(directory)) {
+            for (int next = 0; isOwnBackup && next < manifest.shards(); next++) {
                 int shard = next;
                 backup.readShard(
                         shard,
                         rows -> {
                             try {
-                                claimed.restore(shard, rows, isAlone);
+                                locked.restoreShard(shard, rows, isSingleNode);
                             } catch (IOException e) {
                                 throw cannotWrite(directory, e);
                             }
                         });
             }
-            claimed.metadataLog()
+            locked.metadataLogFile()
                     .write(MetadataLogFile.encode(BackupFile.withoutVotes(metadataLog)));
-            claimed.label(founded, node, manifest.shards(), manifest.release());
+            locked.writeLabel(bootstrapId, node, manifest.shards(), manifest.release());
         }
     }
 

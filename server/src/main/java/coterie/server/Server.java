@@ -15,7 +15,7 @@ import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinHandler;
 import coterie.replication.membership.JoinResponse;
 import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.PeerSettings;
 import coterie.replication.transport.PeerTransport;
 import coterie.replication.transport.ShardLoop;
@@ -54,31 +54,31 @@ public final class Server {
 
     private final NodeIdentity identity;
     private final Settings settings;
-    private final TransportInterceptor wires;
+    private final TransportInterceptor interceptor;
     private final Vertx vertx;
     private final PeerTransport transport;
     private final ShardStores stores;
-    private final MetadataLogService metadataLog;
-    private final LivesFile lives;
+    private final MetadataLogService metadataService;
+    private final RunHistoryFile runHistory;
     private final Node node;
     private final DynamoDb dynamoDb;
-    private final DiskRegistry disks;
-    private final JoinHandler admission;
-    private final RemovalWatcher farewells;
+    private final DiskRegistry diskRegistry;
+    private final JoinHandler joinHandler;
+    private final RemovalWatcher removalWatcher;
     private final HttpListener http;
-    private final JvmGcMetrics collections;
+    private final JvmGcMetrics gcMetrics;
     private final ReadinessGate gate = new ReadinessGate("the node is starting");
     private final Readiness readiness;
-    private final boolean isFirst;
+    private final boolean isFirstStart;
     private final NodeSecurity security;
-    private final PurgeWatermark collected;
+    private final PurgeWatermark purgeWatermark;
     private final @Nullable Spans spans;
 
     private Server(
             NodeIdentity identity,
             Settings settings,
             Storage storage,
-            Bootstrap beginning,
+            Bootstrap bootstrap,
             HostContext host,
             NodeSecurity security,
             Vertx vertx)
@@ -86,65 +86,69 @@ public final class Server {
         this.security = security;
         this.identity = identity;
         this.settings = settings;
-        this.isFirst = beginning.isFirst();
-        ClusterId clusterId = beginning.cluster();
-        MetadataLogFile.Content found = beginning.metadataLog();
-        MemberAddress own = AdvertisedAddress.of(identity, found, storage.address());
-        long life = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+        this.isFirstStart = bootstrap.isFirstStart();
+        ClusterId clusterId = bootstrap.clusterId();
+        MetadataLogFile.Content storedLog = bootstrap.metadataLog();
+        MemberAddress ownAddress = AdvertisedAddress.of(identity, storedLog, storage.addressFile());
+        long runId = new SecureRandom().nextLong(1, Long.MAX_VALUE);
         this.vertx = vertx;
         this.transport =
                 PeerTransport.create(
                         vertx,
-                        peerSettings(clusterId, found, own, life),
-                        storage.shards(),
-                        host.broken());
-        this.stores = new ShardStores(storage, identity.data(), transport.shards(), host.version());
+                        peerSettings(clusterId, storedLog, ownAddress, runId),
+                        storage.shardCount(),
+                        host.onFatalError());
+        this.stores =
+                new ShardStores(
+                        storage, identity.dataDirectory(), transport.shards(), host.version());
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        this.metadataLog =
+        this.metadataService =
                 new MetadataLogService(
                         identity,
-                        own,
+                        ownAddress,
                         storage,
-                        found,
+                        storedLog,
                         transport,
                         registry,
-                        settings.holdsUpgrade());
-        this.collected =
+                        settings.defersUpgradeFinalization());
+        this.purgeWatermark =
                 new PurgeWatermark(
-                        storage.collected(),
+                        storage.purgeWatermarkFile(),
                         settings.tombstonesMinAge(),
                         transport.shards().getFirst());
-        this.lives = new LivesFile(storage, life, transport.shards().getFirst().mailbox());
-        this.wires = host.wires();
-        List<ShardParts> shards = shardParts(registry);
-        this.node = node(shards);
+        this.runHistory =
+                new RunHistoryFile(storage, runId, transport.shards().getFirst().mailbox());
+        this.interceptor = host.interceptor();
+        List<ShardDependencies> shards = createShardDependencies(registry);
+        this.node = createNode(shards);
         this.dynamoDb = new DynamoDb(node, shards, settings.echoesTableOptions());
-        this.disks = metadataLog.diskRegistry(settings.strongCopies());
-        this.admission = new JoinHandler(clusterId, node, node, metadataLog::present);
-        this.farewells =
+        this.diskRegistry = metadataService.diskRegistry(settings.strongReplicaCount());
+        this.joinHandler = new JoinHandler(clusterId, node, node, metadataService::readSnapshot);
+        this.removalWatcher =
                 new RemovalWatcher(
                         node,
                         transport,
-                        metadataLog.metadataLog(),
-                        beginning.bootstraps(),
+                        metadataService.metadataLog(),
+                        bootstrap.isBootstrapping(),
                         gate,
-                        host.farewell());
-        this.readiness = new Readiness(node, transport, gate, farewells, beginning.bootstraps());
-        NodeMetrics.show(transport, registry);
-        NodeMetrics.showExpiry(node, registry);
-        this.collections = NodeMetrics.showProcess(registry);
-        security.show(registry);
+                        host.onRemoval());
+        this.readiness =
+                new Readiness(node, transport, gate, removalWatcher, bootstrap.isBootstrapping());
+        NodeMetrics.registerTransport(transport, registry);
+        NodeMetrics.registerExpiry(node, registry);
+        this.gcMetrics = NodeMetrics.registerJvm(registry);
+        security.registerMetrics(registry);
         this.spans = Spans.of(settings.telemetry(), identity.id());
-        this.http = listener(apiParts(clusterId, storage, registry));
+        this.http = createHttpListener(apiDependencies(clusterId, storage, registry));
     }
 
-    private HttpListener listener(HttpApi.Parts parts) {
-        HttpEdge edge = HttpApi.create(vertx, parts);
-        edge.mount(new DynamoEndpoint(dynamoDb::execute, edge, parts));
-        return new HttpListener(edge, security.forClients());
+    private HttpListener createHttpListener(HttpApi.Dependencies dependencies) {
+        HttpEdge edge = HttpApi.create(vertx, dependencies);
+        edge.mount(new DynamoEndpoint(dynamoDb::execute, edge, dependencies));
+        return new HttpListener(edge, security.httpTlsOptions());
     }
 
-    private HttpApi.Parts apiParts(
+    private HttpApi.Dependencies apiDependencies(
             ClusterId clusterId, Storage storage, PrometheusMeterRegistry registry) {
         RepairView repair =
                 new RepairView(
@@ -152,7 +156,7 @@ public final class Server {
                         stores.engines(),
                         transport.shards().stream().<Mailbox>map(ShardLoop::mailbox).toList());
         WriteSampler sampler = new WriteSampler(node.ordinaryKeys(), node, System::nanoTime);
-        return new HttpApi.Parts(
+        return new HttpApi.Dependencies(
                 sampler,
                 node.strongKeys(),
                 node.feeds(),
@@ -162,7 +166,8 @@ public final class Server {
                 new KnownAddresses(identity, node, transport),
                 stores,
                 repair,
-                new NodeBackups(clusterId, node, storage, metadataLog, repair, collected, gate),
+                new NodeBackups(
+                        clusterId, node, storage, metadataService, repair, purgeWatermark, gate),
                 node.reports(),
                 sampler::samples,
                 gate,
@@ -180,28 +185,31 @@ public final class Server {
      */
     public static Server start(NodeIdentity identity, Settings settings, HostContext host)
             throws StartException {
-        NodeIdentity served = EphemeralPort.in(identity);
-        NodeSecurity security = new NodeSecurity(served, settings.security());
-        LockedDirectory directory = LmdbStorage.claim(served);
-        Bootstrap beginning;
+        NodeIdentity resolvedIdentity = EphemeralPort.assign(identity);
+        NodeSecurity security = new NodeSecurity(resolvedIdentity, settings.security());
+        LockedDirectory directory = LmdbStorage.lock(resolvedIdentity);
+        Bootstrap bootstrap;
         Storage storage;
         try {
-            beginning = Bootstrap.of(served, settings, directory, security.guard());
-            storage = LmdbStorage.open(directory, beginning, served, settings, host);
+            bootstrap =
+                    Bootstrap.of(resolvedIdentity, settings, directory, security.authenticator());
+            storage = LmdbStorage.open(directory, bootstrap, resolvedIdentity, settings, host);
         } catch (StartException | RuntimeException e) {
-            LmdbStorage.giveBack(directory);
+            LmdbStorage.unlock(directory);
             throw e;
         }
-        Vertx vertx = EventLoops.vertx(Math.max(1, Math.min(storage.shards(), host.cores())));
+        Vertx vertx = EventLoops.vertx(Math.max(1, Math.min(storage.shardCount(), host.cores())));
         Server server = null;
         try {
-            server = new Server(served, settings, storage, beginning, host, security, vertx);
+            server =
+                    new Server(
+                            resolvedIdentity, settings, storage, bootstrap, host, security, vertx);
             server.bind();
             return server;
         } catch (StartException | RuntimeException e) {
             if (server == null) {
                 storage.abandon();
-                LifecycleSteps.quietly(vertx.close());
+                LifecycleSteps.awaitQuietly(vertx.close());
             } else {
                 server.kill();
             }
@@ -211,7 +219,7 @@ public final class Server {
 
     private void bind() throws StartException {
         // Before any peer is heard, since one may tell that this directory is an old copy.
-        node.findDisk(disks);
+        node.loadDiskId(diskRegistry);
         List<ShardLoop> loops = transport.shards();
         int httpServers = Math.min(loops.size(), EventLoops.count(vertx));
         LifecycleSteps.await(
@@ -219,86 +227,90 @@ public final class Server {
                 "cannot listen for clients at " + identity.http());
         LifecycleSteps.await(
                 transport.start(
-                        wires.hearing(identity.id(), farewells),
+                        interceptor.wrapIncoming(identity.id(), removalWatcher),
                         stores::incarnations,
                         () -> node.topology().epoch()),
                 "cannot listen for peers at " + identity.peer());
-        if (!isFirst) {
-            lookForMembers();
+        if (!isFirstStart) {
+            suggestPeerAddresses();
         }
         node.start();
         dynamoDb.start();
-        metadataLog.start();
-        farewells.start();
-        security.start(vertx, http, node.agreed());
-        transport.answerStrangersBy(this::answer);
+        metadataService.start();
+        removalWatcher.start();
+        security.start(vertx, http, node.metadata());
+        transport.setNonMemberListener(this::onJoinRequest);
     }
 
     /** What an operator says now of where members are may be newer than what was agreed on. */
-    private void lookForMembers() {
-        identity.cluster().forEach(transport::mayBeAt);
+    private void suggestPeerAddresses() {
+        identity.initialMembers().forEach(transport::setAlternateAddress);
         NodeIdentity.Join join = identity.join();
         if (join != null) {
-            node.agreed()
+            node.metadata()
                     .membership()
                     .states()
                     .keySet()
-                    .forEach(member -> transport.mayBeAt(member, join.contact()));
+                    .forEach(member -> transport.setAlternateAddress(member, join.contact()));
         }
     }
 
     /** Whoever is rejected may be on a machine that nobody looks at, so it is said here, too. */
-    private void answer(byte[] request, String remote, Consumer<byte[]> answer) {
-        admission.asked(
+    private void onJoinRequest(byte[] request, String remote, Consumer<byte[]> onResponse) {
+        joinHandler.handle(
                 request,
-                said -> {
-                    if (said instanceof JoinResponse.Refused rejected) {
+                response -> {
+                    if (response instanceof JoinResponse.Rejected rejected) {
                         LOG.info("rejected the join of {}: {}", remote, rejected.detail());
                     }
-                    answer.accept(JoinCodec.encode(said));
+                    onResponse.accept(JoinCodec.encode(response));
                 });
     }
 
     private PeerSettings peerSettings(
-            ClusterId clusterId, MetadataLogFile.Content found, MemberAddress own, long life) {
+            ClusterId clusterId,
+            MetadataLogFile.Content storedLog,
+            MemberAddress ownAddress,
+            long runId) {
         return new PeerSettings(
                 clusterId,
                 identity.id(),
                 identity.peer(),
-                own.peer(),
-                own.http() == null ? identity.http() : own.http(),
-                found.initialMembers(),
-                found.initialMembers(),
-                life,
-                PeerSettings.Limits.forValuesOf(settings.limits().valueBytes()),
-                security.guard(),
-                settings.holdsUpgrade());
+                ownAddress.peer(),
+                ownAddress.http() == null ? identity.http() : ownAddress.http(),
+                storedLog.initialMembers(),
+                storedLog.initialMembers(),
+                runId,
+                PeerSettings.Limits.forMaxValueBytes(settings.limits().valueBytes()),
+                security.authenticator(),
+                settings.defersUpgradeFinalization());
     }
 
-    private List<ShardParts> shardParts(PrometheusMeterRegistry registry) {
-        NodeMetrics events = new NodeMetrics(registry, collected);
-        List<ShardParts> parts = new ArrayList<>();
+    private List<ShardDependencies> createShardDependencies(PrometheusMeterRegistry registry) {
+        NodeMetrics events = new NodeMetrics(registry, purgeWatermark);
+        List<ShardDependencies> shards = new ArrayList<>();
         List<StorageEngine> engines = stores.engines();
         for (ShardLoop loop : transport.shards()) {
-            parts.add(
-                    new ShardParts(
+            shards.add(
+                    new ShardDependencies(
                             loop.mailbox(),
-                            wires.speaking(identity.id(), loop.environment(), loop.mailbox()),
+                            interceptor.wrapOutgoing(
+                                    identity.id(), loop.environment(), loop.mailbox()),
                             engines.get(loop.index()),
                             events));
         }
 
-        return parts;
+        return shards;
     }
 
-    private Node node(List<ShardParts> parts) {
+    private Node createNode(List<ShardDependencies> shards) {
         return new Node(
                 identity.id(),
-                metadataLog.state(),
-                settings.forNode(parts.size()),
-                parts,
-                metadataLog.metadataLog(),
-                lives.memory());
+                metadataService.currentMetadata(),
+                settings.toNodeSettings(shards.size()),
+                shards,
+                metadataService.metadataLog(),
+                runHistory.rollbackInputs());
     }
 
     /**
@@ -348,13 +360,13 @@ public final class Server {
     public boolean stop() throws InterruptedException {
         gate.drain();
         http.drain();
-        LifecycleSteps.quietly(http.shutdown(Duration.ofMillis(500)));
-        LifecycleSteps.quietly(transport.close());
-        metadataLog.abandon();
-        lives.abandon();
-        collected.abandon();
+        LifecycleSteps.awaitQuietly(http.shutdown(Duration.ofMillis(500)));
+        LifecycleSteps.awaitQuietly(transport.close());
+        metadataService.abandon();
+        runHistory.abandon();
+        purgeWatermark.abandon();
         boolean clean = stores.close(LifecycleSteps.TIMEOUT);
-        endThreads();
+        stopThreads();
         return clean;
     }
 
@@ -363,17 +375,17 @@ public final class Server {
         gate.drain();
         http.abort();
         Future<Void> aborted = transport.abort();
-        metadataLog.abandon();
-        lives.abandon();
-        collected.abandon();
+        metadataService.abandon();
+        runHistory.abandon();
+        purgeWatermark.abandon();
         stores.abandon();
-        LifecycleSteps.quietly(aborted);
-        endThreads();
+        LifecycleSteps.awaitQuietly(aborted);
+        stopThreads();
     }
 
-    private void endThreads() {
-        LifecycleSteps.quietly(vertx.close());
-        collections.close();
+    private void stopThreads() {
+        LifecycleSteps.awaitQuietly(vertx.close());
+        gcMetrics.close();
         if (spans != null) {
             spans.close();
         }

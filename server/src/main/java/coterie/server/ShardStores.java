@@ -37,7 +37,7 @@ final class ShardStores implements NodeStatus {
         this.loops = loops;
         this.version = version;
         for (ShardLoop loop : loops) {
-            engines.add(storage.open(loop.index(), loop.mailbox()));
+            engines.add(storage.openShard(loop.index(), loop.mailbox()));
         }
     }
 
@@ -83,21 +83,21 @@ final class ShardStores implements NodeStatus {
 
     @Override
     public void storage(Consumer<List<StorageStatistics>> listener) {
-        AtomicReferenceArray<StorageStatistics> answers =
+        AtomicReferenceArray<StorageStatistics> results =
                 new AtomicReferenceArray<>(engines.size());
-        AtomicInteger missing = new AtomicInteger(engines.size());
+        AtomicInteger remaining = new AtomicInteger(engines.size());
         for (int i = 0; i < engines.size(); i++) {
             int shard = i;
             loops.get(i)
                     .mailbox()
                     .post(() -> {
-                        answers.set(shard, engines.get(shard).statistics());
-                        if (missing.decrementAndGet() == 0) {
-                            List<StorageStatistics> all = new ArrayList<>();
-                            for (int j = 0; j < answers.length(); j++) {
-                                all.add(answers.get(j));
+                        results.set(shard, engines.get(shard).statistics());
+                        if (remaining.decrementAndGet() == 0) {
+                            List<StorageStatistics> statistics = new ArrayList<>();
+                            for (int j = 0; j < results.length(); j++) {
+                                statistics.add(results.get(j));
                             }
-                            listener.accept(all);
+                            listener.accept(statistics);
                         }
                     });
         }
@@ -113,11 +113,11 @@ final class ShardStores implements NodeStatus {
             StorageEngine engine = engines.get(i);
             loops.get(i).mailbox().post(() -> engine.close(closed::countDown));
         }
-        boolean all = closed.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        if (all) {
-            storage.release();
+        boolean allClosed = closed.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        if (allClosed) {
+            storage.unlock();
         }
-        return all;
+        return allClosed;
     }
 
     void abandon() {

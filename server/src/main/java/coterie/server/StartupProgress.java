@@ -9,19 +9,22 @@ import java.util.List;
  *
  * @param peers the contact with each other member
  * @param mayServeStrict whether it has a lease, or is bootstrapping and does not need one yet
- * @param hasAgreed whether it has a lease, and all the features that the members support
+ * @param hasLeaseAndFeatures whether it has a lease, and all the features that the members support
  * @param isVerified whether its peers have confirmed that it lacks no earlier writes
  */
 record StartupProgress(
-        List<Contact> peers, boolean mayServeStrict, boolean hasAgreed, boolean isVerified) {
+        List<ConnectionState> peers,
+        boolean mayServeStrict,
+        boolean hasLeaseAndFeatures,
+        boolean isVerified) {
 
-    private static final Duration ABSENT_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration ABSENT_PEER_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** Consensus takes an election and several syncs, but enough members are there to reach it. */
     private static final Duration CONSENSUS_TIMEOUT = Duration.ofSeconds(15);
 
-    enum Contact {
+    enum ConnectionState {
         CONNECTED,
         /** Not connected, but known to be running. */
         EXPECTED,
@@ -32,9 +35,9 @@ record StartupProgress(
 
     /** The total wait after which the node accepts requests in this state. */
     Duration timeout() {
-        int connected = count(Contact.CONNECTED);
-        int running = connected + count(Contact.EXPECTED);
-        if (connected == peers.size() && hasAgreed) {
+        int connected = count(ConnectionState.CONNECTED);
+        int running = connected + count(ConnectionState.EXPECTED);
+        if (connected == peers.size() && hasLeaseAndFeatures) {
             return isVerified ? Duration.ZERO : TIMEOUT;
         }
         boolean isMajority = 2 * (running + 1) > peers.size() + 1;
@@ -42,11 +45,11 @@ record StartupProgress(
         if (running == peers.size() || (isMajority && !mayServeStrict)) {
             return CONSENSUS_TIMEOUT;
         }
-        boolean lacksOnlyAbsent = connected + count(Contact.ABSENT) == peers.size();
-        return lacksOnlyAbsent && mayServeStrict ? ABSENT_TIMEOUT : TIMEOUT;
+        boolean allConnectedOrAbsent = connected + count(ConnectionState.ABSENT) == peers.size();
+        return allConnectedOrAbsent && mayServeStrict ? ABSENT_PEER_TIMEOUT : TIMEOUT;
     }
 
-    private int count(Contact contact) {
-        return Collections.frequency(peers, contact);
+    private int count(ConnectionState state) {
+        return Collections.frequency(peers, state);
     }
 }

@@ -14,7 +14,7 @@ import coterie.storage.Mailbox;
 public interface TransportInterceptor {
 
     /** The shards speak and hear as the transport has it. */
-    TransportInterceptor BARE = new TransportInterceptor() {};
+    TransportInterceptor NONE = new TransportInterceptor() {};
 
     /**
      * What a shard of the node sends through.
@@ -22,12 +22,12 @@ public interface TransportInterceptor {
      * @param transport the shard's own
      * @param mailbox of the shard, where alone the environment may be used
      */
-    default Environment speaking(NodeId self, Environment transport, Mailbox mailbox) {
+    default Environment wrapOutgoing(NodeId self, Environment transport, Mailbox mailbox) {
         return transport;
     }
 
     /** What the node hears through. */
-    default PeerListener hearing(NodeId self, PeerListener node) {
+    default PeerListener wrapIncoming(NodeId self, PeerListener node) {
         return node;
     }
 }

@@ -29,13 +29,13 @@ class ConfigurationPageTest {
         lines.add("| --- | --- | --- | --- |");
         for (Setting setting : Setting.values()) {
             if (setting.topic() == topic) {
-                String standard = setting.standard();
+                String defaultValue = setting.defaultValue();
                 lines.add(
                         row(
                                 "`" + setting.key() + "`",
-                                standard == null ? "" : "`" + standard + "`",
+                                defaultValue == null ? "" : "`" + defaultValue + "`",
                                 setting.range().text(),
-                                setting.meaning()));
+                                setting.description()));
             }
         }
         return lines;
@@ -46,12 +46,12 @@ class ConfigurationPageTest {
     }
 
     @Test
-    void thePageHasEverySettingAsTheCodeHasIt() {
+    void documentedSettingsMatchTheCode() {
         for (Setting.Topic topic : Setting.Topic.values()) {
             PAGE.assertTable("## " + topic.title(), settings(topic));
         }
         for (Setting setting : Setting.values()) {
-            assertThat(setting.variable())
+            assertThat(setting.environmentVariable())
                     .as("the page's rule for variables")
                     .isEqualTo(
                             "COTERIE_"
@@ -63,31 +63,33 @@ class ConfigurationPageTest {
 
     @ParameterizedTest
     @EnumSource(Setting.class)
-    void aQuantityIsHeldToItsRange(Setting setting) {
+    void numericSettingOutsideItsRangeIsRejected(Setting setting) {
         Range range = setting.range();
-        if (range.most() == 0) {
+        if (range.max() == 0) {
             return; // it is no quantity
         }
-        String standard = setting.standard();
-        boolean isTime = standard != null && standard.matches("\\d+(ms|[smhd])");
+        String defaultValue = setting.defaultValue();
+        boolean isTime = defaultValue != null && defaultValue.matches("\\d+(ms|[smhd])");
         String unit = isTime ? "ms" : "";
         assertThatThrownBy(() ->
-                        Settings.from(new SettingSources().flag(setting, range.least() - 1 + unit)))
+                        Settings.from(new SettingSources().flag(setting, range.min() - 1 + unit)))
                 .isInstanceOf(InvalidSettingException.class)
                 .hasMessageContaining("--" + setting.key());
-        if (range.most() < Long.MAX_VALUE) {
+        if (range.max() < Long.MAX_VALUE) {
             assertThatThrownBy(() ->
                             Settings.from(
-                                    new SettingSources().flag(setting, range.most() + 1 + unit)))
+                                    new SettingSources().flag(setting, range.max() + 1 + unit)))
                     .hasMessageContaining("must be " + range.text().replace("`", ""));
-            Settings.from(new SettingSources().flag(setting, range.most() + unit));
+            Settings.from(new SettingSources().flag(setting, range.max() + unit));
         }
     }
 
     @Test
-    void timesAreWrittenInTheirLargestUnit() {
+    void durationsAreFormattedInTheirLargestUnit() {
 
-        assertThat(Arrays.asList(10L, 61_000L, 86_400_000L).stream().map(Quantities::timeText))
+        assertThat(
+                        Arrays.asList(10L, 61_000L, 86_400_000L).stream()
+                                .map(Quantities::formatDuration))
                 .containsExactly("10ms", "61s", "1d");
     }
 }

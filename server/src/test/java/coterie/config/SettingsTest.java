@@ -38,7 +38,7 @@ class SettingsTest {
     }
 
     @Test
-    void defaultsAreThoseThatArePromised() {
+    void defaultsHaveDocumentedValues() {
         Settings settings = Settings.defaults();
         assertThat(settings.partitions()).isEqualTo(64);
         assertThat(settings.storage().durability()).isEqualTo(Settings.Durability.SYNC);
@@ -59,7 +59,7 @@ class SettingsTest {
     }
 
     @Test
-    void theDefaultShardCountIsCappedAndAGivenOneIsNot() {
+    void defaultShardCountIsCappedButExplicitCountIsNot() {
         assertThat(Settings.defaults().storage().shardsFor(3)).isEqualTo(3);
         assertThat(Settings.defaults().storage().shardsFor(383)).isEqualTo(16);
         assertThat(Settings.from(flag(Setting.STORAGE_SHARDS, "63")).storage().shardsFor(3))
@@ -67,7 +67,7 @@ class SettingsTest {
     }
 
     @Test
-    void aConnectionMayBeSilentForLongerThanAnyRequestTakes() throws IOException {
+    void idleTimeoutMustExceedMaximumRequestTimeout() throws IOException {
         assertThat(
                         Settings.from(file("connections: { idle-timeout: 620s }"))
                                 .clients()
@@ -78,7 +78,7 @@ class SettingsTest {
     }
 
     @Test
-    void flagsBeatTheEnvironmentWhichBeatsTheFile() throws IOException {
+    void flagsOverrideEnvironmentWhichOverridesFile() throws IOException {
         String yaml =
                 """
                 anti-entropy: { interval: 1m, enabled: false }
@@ -103,7 +103,7 @@ class SettingsTest {
     }
 
     @Test
-    void aWordInTheFileMeansItselfWhateverYamlMakesOfIt() throws IOException {
+    void textSettingsAreNotConvertedToYamlTypes() throws IOException {
         String yaml =
                 """
                 id: 007
@@ -116,9 +116,9 @@ class SettingsTest {
                 """;
         NodeIdentity identity = NodeIdentity.from(file(yaml));
         assertThat(identity.id()).isEqualTo(new NodeId("007"));
-        assertThat(identity.data()).isEqualTo(Path.of("1_000"));
+        assertThat(identity.dataDirectory()).isEqualTo(Path.of("1_000"));
         assertThat(identity.zone()).isEqualTo("no");
-        assertThat(identity.cluster()).containsOnlyKeys(new NodeId("007"), new NodeId("on"));
+        assertThat(identity.initialMembers()).containsOnlyKeys(new NodeId("007"), new NodeId("on"));
         Settings settings = Settings.from(file(yaml));
         assertThat(settings.hints().enabled()).isTrue();
         assertThat(settings.limits().siblings()).isEqualTo(10);
@@ -138,14 +138,14 @@ class SettingsTest {
                 "2026-01-02",
                 "+1"
             })
-    void aZoneIsCalledWhatTheFileSays(String zone) throws IOException {
+    void zoneKeepsItsLiteralText(String zone) throws IOException {
         NodeIdentity identity =
                 NodeIdentity.from(file("id: n1\ndata: d\npeer: h:1\nzone: " + zone + "\n"));
         assertThat(identity.zone()).isEqualTo(zone);
     }
 
     @Test
-    void aFileInAnotherEncodingSaysSo() throws IOException {
+    void nonUtf8FileIsRejected() throws IOException {
         Path latin =
                 Files.write(dir.resolve("latin.yaml"), new byte[] {'z', ':', ' ', (byte) 0xFC});
         assertThatThrownBy(() -> new SettingSources().file(latin))
@@ -154,7 +154,7 @@ class SettingsTest {
     }
 
     @Test
-    void anUnknownSettingNamesTheNearestOne() {
+    void unknownSettingErrorSuggestsNearestName() {
         assertThatThrownBy(() -> Settings.from(file("anti-entropie:\n  interval: 1m\n")))
                 .hasMessageContaining("'anti-entropie.interval'")
                 .hasMessageContaining("anti-entropy.interval");
@@ -165,7 +165,7 @@ class SettingsTest {
     }
 
     @Test
-    void anUnknownVariableIsAWarning() {
+    void unknownEnvironmentVariableCausesWarning() {
         List<String> warnings = new ArrayList<>();
         new SettingSources()
                 .environment(
@@ -184,7 +184,7 @@ class SettingsTest {
     }
 
     @Test
-    void valuesOutOfBoundsNameTheSettingAndWhatIsAllowed() {
+    void invalidValueErrorNamesSettingAndAllowedValues() {
         assertInvalid(flag(Setting.PARTITIONS, "63"), "--partitions '63'", "power of two");
         assertInvalid(flag(Setting.PARTITIONS, "8192"), "4096");
         assertInvalid(flag(Setting.LIMITS_VALUE_BYTES, "65MiB"), "limits.value-bytes", "64MiB");
@@ -200,35 +200,36 @@ class SettingsTest {
     }
 
     @Test
-    void tombstonesOutliveHints() {
+    void tombstoneMinAgeMustExceedHintMaxAge() {
         assertInvalid(
                 flag(Setting.TOMBSTONES_MIN_AGE, "3h"), "tombstones.min-age", "hints.max-age");
         assertInvalid(flag(Setting.HINTS_MAX_AGE, "5h"), "tombstones.min-age", "5h");
         Settings.from(flag(Setting.TOMBSTONES_MIN_AGE, "181m"));
     }
 
-    private static SettingSources serve(String cluster) {
+    private static SettingSources bootstrapFlags(String cluster) {
         return flag(Setting.ID, "n1").flag(Setting.DATA, "/tmp/n1").flag(Setting.CLUSTER, cluster);
     }
 
-    private static void assertNoIdentity(SettingSources sources, String... parts) {
+    private static void assertInvalidIdentity(SettingSources sources, String... parts) {
         assertThatThrownBy(() -> NodeIdentity.from(sources))
                 .isInstanceOf(InvalidSettingException.class)
                 .satisfies(e -> assertThat(e.getMessage()).contains(parts));
     }
 
     @Test
-    void aNodeKnowsItsInitialMembers() throws IOException {
-        NodeIdentity identity = NodeIdentity.from(serve("n1=127.0.0.1:7101,n2=[::1]:7102"));
-        assertThat(identity.cluster()).containsOnlyKeys(new NodeId("n1"), new NodeId("n2"));
+    void initialMembersAreParsedFromFlagOrFile() throws IOException {
+        NodeIdentity identity =
+                NodeIdentity.from(bootstrapFlags("n1=127.0.0.1:7101,n2=[::1]:7102"));
+        assertThat(identity.initialMembers()).containsOnlyKeys(new NodeId("n1"), new NodeId("n2"));
         assertThat(identity.peer()).hasToString("127.0.0.1:7101");
         assertThat(identity.http()).hasToString("127.0.0.1:8101");
 
         String yaml = "id: n1\ndata: d\ncluster:\n  n1: localhost:7101\n  n2: localhost:7102\n";
-        assertThat(NodeIdentity.from(file(yaml)).cluster()).hasSize(2);
+        assertThat(NodeIdentity.from(file(yaml)).initialMembers()).hasSize(2);
     }
 
-    private static SettingSources joins(String contact) {
+    private static SettingSources joinFlags(String contact) {
         return flag(Setting.ID, "n4")
                 .flag(Setting.DATA, "/tmp/n4")
                 .flag(Setting.PEER, "127.0.0.1:7104")
@@ -236,48 +237,53 @@ class SettingsTest {
     }
 
     @Test
-    void aNodeKnowsWhomToAskAndAsWhatItJoins() throws IOException {
+    void joinContactStandbyAndReplaceAreParsed() throws IOException {
         HostPort contact = new HostPort("127.0.0.1", 7101);
-        assertThat(NodeIdentity.from(joins("127.0.0.1:7101")).join())
+        assertThat(NodeIdentity.from(joinFlags("127.0.0.1:7101")).join())
                 .isEqualTo(new NodeIdentity.Join(contact, false, null));
-        assertThat(NodeIdentity.from(joins("127.0.0.1:7101").flag(Setting.STANDBY, "true")).join())
+        assertThat(
+                        NodeIdentity.from(joinFlags("127.0.0.1:7101").flag(Setting.STANDBY, "true"))
+                                .join())
                 .isEqualTo(new NodeIdentity.Join(contact, true, null));
         String yaml = "id: n4\ndata: d\npeer: h:1\njoin: 127.0.0.1:7101\nreplace: n2\n";
         assertThat(NodeIdentity.from(file(yaml)).join())
                 .isEqualTo(new NodeIdentity.Join(contact, false, new NodeId("n2")));
-        assertThat(NodeIdentity.from(serve("n1=127.0.0.1:7101")).join()).isNull();
+        assertThat(NodeIdentity.from(bootstrapFlags("n1=127.0.0.1:7101")).join()).isNull();
     }
 
     @Test
-    void aBadWishToJoinIsRejected() {
-        assertNoIdentity(joins("127.0.0.1"), "--join", "HOST:PORT");
-        assertNoIdentity(joins("h:1").flag(Setting.PEER, "h:0"), "--peer", "port 0");
-        assertNoIdentity(joins("h:1").flag(Setting.STANDBY, "maybe"), "--standby", "true");
-        assertNoIdentity(joins("h:1").flag(Setting.REPLACE, "N2"), "--replace", "a-z");
-        assertNoIdentity(
-                joins("h:1").flag(Setting.REPLACE, "n2").flag(Setting.STANDBY, "true"),
+    void invalidJoinSettingsAreRejected() {
+        assertInvalidIdentity(joinFlags("127.0.0.1"), "--join", "HOST:PORT");
+        assertInvalidIdentity(joinFlags("h:1").flag(Setting.PEER, "h:0"), "--peer", "port 0");
+        assertInvalidIdentity(joinFlags("h:1").flag(Setting.STANDBY, "maybe"), "--standby", "true");
+        assertInvalidIdentity(joinFlags("h:1").flag(Setting.REPLACE, "N2"), "--replace", "a-z");
+        assertInvalidIdentity(
+                joinFlags("h:1").flag(Setting.REPLACE, "n2").flag(Setting.STANDBY, "true"),
                 "--standby",
                 "--replace");
-        assertNoIdentity(serve("n1=h:1").flag(Setting.REPLACE, "n2"), "--replace", "--join");
-        assertNoIdentity(flag(Setting.ID, "n1").flag(Setting.DATA, "d"), "--peer is missing");
+        assertInvalidIdentity(
+                bootstrapFlags("n1=h:1").flag(Setting.REPLACE, "n2"), "--replace", "--join");
+        assertInvalidIdentity(flag(Setting.ID, "n1").flag(Setting.DATA, "d"), "--peer is missing");
     }
 
     @Test
     void aBadListOfInitialMembersIsRejected() {
-        assertNoIdentity(serve("n1=127.0.0.1:0"), "--cluster", "port 0 for n1");
-        assertNoIdentity(serve("n1=h:1,n1=h:2"), "names n1 twice");
-        assertNoIdentity(serve("n2=h:1"), "does not name this node, n1");
-        assertNoIdentity(serve("n1=h:1,N2=h:2"), "N2", "a-z");
-        assertNoIdentity(serve("n1=h:1,n2"), "'n2'", "ID=HOST:PORT");
-        assertNoIdentity(serve("n1=h:1,n2=h:99999"), "h:99999");
-        assertNoIdentity(serve(""), "--cluster");
-        assertNoIdentity(flag(Setting.DATA, "d"), "--id is missing");
-        assertNoIdentity(serve("n1=h:1").flag(Setting.HTTP, "8101"), "--http", "HOST:PORT");
-        assertNoIdentity(serve("n1=h:1").flag(Setting.ZONE, "z".repeat(65)), "--zone");
+        assertInvalidIdentity(bootstrapFlags("n1=127.0.0.1:0"), "--cluster", "port 0 for n1");
+        assertInvalidIdentity(bootstrapFlags("n1=h:1,n1=h:2"), "names n1 twice");
+        assertInvalidIdentity(bootstrapFlags("n2=h:1"), "does not name this node, n1");
+        assertInvalidIdentity(bootstrapFlags("n1=h:1,N2=h:2"), "N2", "a-z");
+        assertInvalidIdentity(bootstrapFlags("n1=h:1,n2"), "'n2'", "ID=HOST:PORT");
+        assertInvalidIdentity(bootstrapFlags("n1=h:1,n2=h:99999"), "h:99999");
+        assertInvalidIdentity(bootstrapFlags(""), "--cluster");
+        assertInvalidIdentity(flag(Setting.DATA, "d"), "--id is missing");
+        assertInvalidIdentity(
+                bootstrapFlags("n1=h:1").flag(Setting.HTTP, "8101"), "--http", "HOST:PORT");
+        assertInvalidIdentity(
+                bootstrapFlags("n1=h:1").flag(Setting.ZONE, "z".repeat(65)), "--zone");
     }
 
     @Test
-    void theSecuritySettingsReachTheApi(@TempDir Path directory) throws IOException {
+    void securitySettingsAreConvertedToAccessPolicy(@TempDir Path directory) throws IOException {
         String token = "r".repeat(Secrets.MIN_LENGTH);
         Path file = Files.writeString(directory.resolve("token"), token);
         SettingSources sources =

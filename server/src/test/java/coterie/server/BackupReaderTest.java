@@ -22,10 +22,10 @@ import coterie.ring.Ring;
 import coterie.storage.Hint;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.Output;
-import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.table.ShardTable;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
@@ -52,7 +52,7 @@ class BackupReaderTest {
 
     private static final PartitionId PARTITION = PartitionId.of(0);
     private static final NodeId N2 = new NodeId("n2");
-    private static final ClusterMetadata AGREED =
+    private static final ClusterMetadata METADATA =
             ClusterMetadata.initial(
                     Ring.initial(List.of(Member.of(new NodeId("n1")), Member.of(N2)), 8));
 
@@ -80,30 +80,30 @@ class BackupReaderTest {
         }
         BackupFile.Manifest manifest =
                 new BackupFile.Manifest(1, "founded", node, 1, 2, "ring", 0, 0);
-        return new BackupFile(file, manifest, BootstrapSnapshot.snapshot(AGREED, 3), AGREED);
+        return new BackupFile(file, manifest, BootstrapSnapshot.snapshot(METADATA, 3), METADATA);
     }
 
     private static List<String> read(BackupFile... backups) throws IOException {
-        List<String> seen = new ArrayList<>();
+        List<String> visited = new ArrayList<>();
         new BackupReader(List.of(backups))
                 .read(
                         new BackupReader.Visitor() {
                             @Override
-                            public void ordinary(Key key, Siblings siblings) {
-                                seen.add(key + " has " + siblings.values().size());
+                            public void onOrdinaryKey(Key key, Siblings siblings) {
+                                visited.add(key + " has " + siblings.values().size());
                             }
 
                             @Override
-                            public void strong(Key key, String version, Content content) {
-                                seen.add(key + " is " + new String(content.bytes(), UTF_8));
+                            public void onStrongKey(Key key, String version, Content content) {
+                                visited.add(key + " is " + new String(content.bytes(), UTF_8));
                             }
 
                             @Override
-                            public void corrupt(Key key, boolean isLost) {
-                                seen.add(key + (isLost ? " is lost" : " has a corrupt copy"));
+                            public void onCorruptCopy(Key key, boolean isLost) {
+                                visited.add(key + (isLost ? " is lost" : " has a corrupt copy"));
                             }
                         });
-        return seen;
+        return visited;
     }
 
     private static Key key(String name) {
@@ -114,14 +114,14 @@ class BackupReaderTest {
         return new Content("text/plain", text.getBytes(UTF_8));
     }
 
-    private static StoredRecord writtenBy(long actor) {
+    private static StoredRecord recordWrittenBy(long actor) {
         Sibling sibling = new Sibling(new Dot(new Actor(actor, 1), 1), 0, text("v"));
         return new StoredRecord(Siblings.NONE.write(CausalContext.EMPTY, sibling), 2, null, true);
     }
 
     private static Row record(String name, long actor) {
         Output value = new Output();
-        RecordCodec.encode(value, writtenBy(actor));
+        RecordCodec.encode(value, recordWrittenBy(actor));
         return new Row(
                 ShardTable.RECORDS, KeyCodec.recordKey(PARTITION, key(name)), value.toBytes());
     }
@@ -130,7 +130,7 @@ class BackupReaderTest {
         Output key = new Output();
         KeyCodec.encodeHintKey(key, N2, key(name));
         Output value = new Output();
-        HintCodec.encode(value, new Hint(writtenBy(actor), true, 0, 1));
+        HintCodec.encode(value, new Hint(recordWrittenBy(actor), true, 0, 1));
         return new Row(ShardTable.HINTS, key.toBytes(), value.toBytes());
     }
 
@@ -139,14 +139,15 @@ class BackupReaderTest {
         return row;
     }
 
-    private static Row partition(long since) {
+    private static Row partition(long sinceEpoch) {
         Output value = new Output();
         value.u64(1);
-        RegisterCodec.encode(value, PartitionState.initial(since, PartitionState.Part.MEMBER));
-        return new Row(ShardTable.CELLS, new byte[2], CellCodec.encode(value.toBytes()));
+        RegisterCodec.encode(
+                value, PartitionState.initial(sinceEpoch, PartitionState.ReplicaRole.CURRENT));
+        return new Row(ShardTable.REGISTERS, new byte[2], RegisterRowCodec.encode(value.toBytes()));
     }
 
-    private static Row cell(Key key, long round, Content content, @Nullable Intent intent) {
+    private static Row registerRow(Key key, long round, Content content, @Nullable Intent intent) {
         Ballot ballot = new Ballot(1, round, 1);
         RegisterState state =
                 new RegisterState(
@@ -159,15 +160,16 @@ class BackupReaderTest {
         Output value = new Output();
         value.u64(0);
         RegisterCodec.encode(
-                value, new Register(1, ballot, ballot, true, Register.Knowledge.WHOLE, state));
+                value,
+                new Register(1, ballot, ballot, true, Register.VoteIntegrity.COMPLETE, state));
         return new Row(
-                ShardTable.CELLS,
+                ShardTable.REGISTERS,
                 KeyCodec.recordKey(PARTITION, key),
-                CellCodec.encode(value.toBytes()));
+                RegisterRowCodec.encode(value.toBytes()));
     }
 
-    private static Row held(String name, Version attempt) {
-        return cell(key(name), 1, text("old"), new Intent(name, attempt, text("new")));
+    private static Row rowWithIntent(String name, Version attempt) {
+        return registerRow(key(name), 1, text("old"), new Intent(name, attempt, text("new")));
     }
 
     private static Row transaction(String name, Version attempt, long round, boolean isCommitted) {
@@ -179,7 +181,7 @@ class BackupReaderTest {
         record.text("b");
         record.varint(name.length());
         record.bytes(name.getBytes(UTF_8));
-        return cell(
+        return registerRow(
                 Key.of("~transactions", name.getBytes(UTF_8)),
                 round,
                 new Content("", record.toBytes()),
@@ -187,7 +189,7 @@ class BackupReaderTest {
     }
 
     @Test
-    void hintsAreMergedAndCorruptCopiesAreNamed() throws IOException {
+    void hintsAreMergedAndCorruptCopiesAreReported() throws IOException {
         BackupFile n1 =
                 backup(
                         "n1",
@@ -214,9 +216,9 @@ class BackupReaderTest {
                 backup(
                         "n1",
                         partition(1),
-                        held("committed", first),
-                        held("aborted", second),
-                        held("unknown", new Version(7, 3)),
+                        rowWithIntent("committed", first),
+                        rowWithIntent("aborted", second),
+                        rowWithIntent("unknown", new Version(7, 3)),
                         transaction("aborted", second, 1, true));
         BackupFile n2 =
                 backup(
@@ -231,8 +233,8 @@ class BackupReaderTest {
     }
 
     @Test
-    void aRegisterFromAnEarlierTimeAsAReplicaIsIgnored() throws IOException {
-        assertThat(read(backup("n1", partition(2), cell(key("k"), 1, text("old"), null))))
+    void registerFromPreviousOwnershipOfPartitionIsIgnored() throws IOException {
+        assertThat(read(backup("n1", partition(2), registerRow(key("k"), 1, text("old"), null))))
                 .isEmpty();
     }
 }

@@ -23,7 +23,7 @@ class ClientLimitsTest {
     private static final String GET = "GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n";
     private static final String PUT = "PUT /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n";
 
-    private static ApiServer with(Setting setting, String value) {
+    private static ApiServer serverWith(Setting setting, String value) {
         Settings settings =
                 Settings.from(
                         new SettingSources()
@@ -32,21 +32,21 @@ class ClientLimitsTest {
         return new ApiServer(settings.clients(), settings.security().access());
     }
 
-    private static void await(ApiServer api, String gauge, DoublePredicate isSo) {
+    private static void awaitGauge(ApiServer api, String gauge, DoublePredicate condition) {
         long deadline = System.nanoTime() + 20_000_000_000L;
-        while (!isSo.test(api.registry.get("coterie.http." + gauge).gauge().value())) {
+        while (!condition.test(api.registry.get("coterie.http." + gauge).gauge().value())) {
             assertThat(System.nanoTime()).as(gauge).isLessThan(deadline);
             Thread.onSpinWait();
         }
     }
 
-    private static RawClient from(ApiServer api, int host) {
+    private static RawClient connectFrom(ApiServer api, int host) {
         return new RawClient(api.port(), InetAddress.ofLiteral("127.0.0." + host));
     }
 
     @Test
-    void aTransactionForWhichThereIsNeverRoomIsTooLargeAndNotToBeSentAgain() {
-        try (ApiServer api = with(Setting.LIMITS_BYTES, "1MiB")) {
+    void transactionLargerThanByteLimitIsRejectedAsTooLargeNotOverloaded() {
+        try (ApiServer api = serverWith(Setting.LIMITS_BYTES, "1MiB")) {
             assertProblem(
                     api.put("/v1/transactions/t", " ".repeat(600_000)),
                     413,
@@ -56,8 +56,8 @@ class ClientLimitsTest {
     }
 
     @Test
-    void anAddressHasItsPartOfTheConnectionsAndTheNodeItsLimit() {
-        try (ApiServer api = with(Setting.LIMITS_CONNECTIONS, "2");
+    void connectionsAreLimitedPerAddressAndPerNode() {
+        try (ApiServer api = serverWith(Setting.LIMITS_CONNECTIONS, "2");
                 RawClient first = api.client()) {
             assertThat(first.request("GET", "/v1/node").status()).isEqualTo(200);
             assertProblem(
@@ -66,9 +66,9 @@ class ClientLimitsTest {
                     "overloaded",
                     "address has reached its limit of connections");
             assertThat(api.request("GET", "/health/live").status()).isEqualTo(200);
-            try (RawClient second = from(api, 2)) {
+            try (RawClient second = connectFrom(api, 2)) {
                 assertThat(second.request("GET", "/v1/node").status()).isEqualTo(200);
-                try (RawClient third = from(api, 3)) {
+                try (RawClient third = connectFrom(api, 3)) {
                     assertProblem(
                             third.request("GET", "/v1/node"),
                             429,
@@ -77,34 +77,34 @@ class ClientLimitsTest {
                 }
             }
             first.reset();
-            await(api, "connections", count -> count == 0);
+            awaitGauge(api, "connections", count -> count == 0);
             assertThat(api.request("GET", "/v1/node").status()).isEqualTo(200);
         }
     }
 
     @Test
-    void anAddressHasItsPartOfTheRequestsUntilItsClientGoes() {
-        try (ApiServer api = with(Setting.LIMITS_REQUESTS, "2");
+    void requestCountsTowardsAddressLimitUntilClientDisconnects() {
+        try (ApiServer api = serverWith(Setting.LIMITS_REQUESTS, "2");
                 RawClient slow = api.client();
-                RawClient other = from(api, 2)) {
+                RawClient other = connectFrom(api, 2)) {
             slow.send(PUT + "Content-Length: 9\r\n\r\nhalf");
-            await(api, "held.bytes", bytes -> bytes == 9);
+            awaitGauge(api, "held.bytes", bytes -> bytes == 9);
             assertProblem(
                     api.request("GET", "/v1/node"), 429, "overloaded", "its limit of requests");
             assertThat(other.request("GET", "/v1/node").status()).isEqualTo(200);
 
             slow.endOutput();
-            await(api, "requests.running", count -> count == 0);
+            awaitGauge(api, "requests.running", count -> count == 0);
             assertThat(api.request("GET", "/v1/kv/b/k").status()).isEqualTo(404);
         }
     }
 
     @Test
-    void aSlowHeadAndASlowBodyAreCutOffAndAnIdleConnectionIsNot() {
-        try (ApiServer api = with(Setting.SLOW_TIMEOUT, "1s");
+    void slowHeadersAndBodiesTimeOutButIdleConnectionsDoNot() {
+        try (ApiServer api = serverWith(Setting.SLOW_TIMEOUT, "1s");
                 RawClient idle = api.client();
-                RawClient head = api.client();
-                RawClient body = api.client()) {
+                RawClient slowHeaders = api.client();
+                RawClient slowBody = api.client()) {
             assertThat(
                             idle.request(
                                             "PUT",
@@ -113,26 +113,26 @@ class ClientLimitsTest {
                                             "A:b\r\n".repeat(20) + "C:   d ")
                                     .status())
                     .isEqualTo(204);
-            head.send(PUT + "X: " + "x".repeat(1_000));
-            body.send(PUT + "Content-Length: 9\r\n\r\nhalf");
+            slowHeaders.send(PUT + "X: " + "x".repeat(1_000));
+            slowBody.send(PUT + "Content-Length: 9\r\n\r\nhalf");
 
-            assertProblem(body.receive(), 400, "bad-request", "stopped after 4 bytes");
-            await(api, "connections", count -> count == 1);
-            await(api, "held.bytes", bytes -> bytes == 0);
+            assertProblem(slowBody.receive(), 400, "bad-request", "stopped after 4 bytes");
+            awaitGauge(api, "connections", count -> count == 1);
+            awaitGauge(api, "held.bytes", bytes -> bytes == 0);
             assertThat(idle.request("GET", "/v1/node").status()).isEqualTo(200);
         }
     }
 
     @Test
-    void unfinishedHeadsCountAsBytesInFlight() {
-        try (ApiServer api = with(Setting.LIMITS_BYTES, "1MiB");
-                RawClient one = api.client();
-                RawClient two = api.client()) {
-            one.send(PUT + "a:b\r\n".repeat(4_000));
-            await(api, "held.bytes", bytes -> bytes > 600_000);
-            await(api, "connections", count -> count == 2);
-            two.send(PUT + "a:b\r\n".repeat(300));
-            await(api, "connections", count -> count == 1);
+    void incompleteHeadersCountTowardsByteLimit() {
+        try (ApiServer api = serverWith(Setting.LIMITS_BYTES, "1MiB");
+                RawClient first = api.client();
+                RawClient second = api.client()) {
+            first.send(PUT + "a:b\r\n".repeat(4_000));
+            awaitGauge(api, "held.bytes", bytes -> bytes > 600_000);
+            awaitGauge(api, "connections", count -> count == 2);
+            second.send(PUT + "a:b\r\n".repeat(300));
+            awaitGauge(api, "connections", count -> count == 1);
         }
     }
 
@@ -150,43 +150,43 @@ class ClientLimitsTest {
     }
 
     @Test
-    void whoSendsAheadAndDoesNotReadIsServedNoFurther() {
-        try (ApiServer api = with(Setting.LIMITS_BYTES, "8MiB");
-                RawClient deaf = api.client()) {
+    void pipelinedRequestsPauseUntilClientReadsResponses() {
+        try (ApiServer api = serverWith(Setting.LIMITS_BYTES, "8MiB");
+                RawClient stalledReader = api.client()) {
             storeLarge(api, 1 << 20);
-            deaf.send(GET.repeat(100));
-            await(api, "held.bytes", bytes -> bytes > 0);
+            stalledReader.send(GET.repeat(100));
+            awaitGauge(api, "held.bytes", bytes -> bytes > 0);
             for (int i = 0; i < 100; i++) {
                 assertThat(api.request("GET", "/v1/kv/b/k").status()).isEqualTo(200);
             }
             for (int i = 0; i < 100; i++) {
-                assertThat(deaf.receive().body()).hasSize(1 << 20);
+                assertThat(stalledReader.receive().body()).hasSize(1 << 20);
             }
         }
     }
 
     @Test
-    void answersThatNobodyReadsFillOnlyTheirAddressesPart() {
-        try (ApiServer api = with(Setting.LIMITS_BYTES, "12MiB");
-                RawClient deaf = api.client();
-                RawClient other = from(api, 2)) {
+    void unreadResponsesExhaustOnlyTheirOwnAddressLimit() {
+        try (ApiServer api = serverWith(Setting.LIMITS_BYTES, "12MiB");
+                RawClient stalledReader = api.client();
+                RawClient other = connectFrom(api, 2)) {
             storeLarge(api, 9 << 20);
-            deaf.send(GET);
-            await(api, "held.bytes", bytes -> bytes > 0);
+            stalledReader.send(GET);
+            awaitGauge(api, "held.bytes", bytes -> bytes > 0);
 
             assertProblem(api.request("GET", "/v1/kv/b/k"), 429, "overloaded", "response bytes");
             assertThat(api.request("GET", "/openapi.json").status()).isEqualTo(429);
             assertThat(other.request("GET", "/v1/kv/b/k").status()).isEqualTo(200);
-            deaf.reset();
-            await(api, "held.bytes", bytes -> bytes == 0);
+            stalledReader.reset();
+            awaitGauge(api, "held.bytes", bytes -> bytes == 0);
         }
     }
 
     @Test
-    void aPageIsNoLongerThanTheOperatorSays() {
-        try (ApiServer api = with(Setting.LIMITS_LISTING_KEYS, "7")) {
+    void listingPageIsCappedAtConfiguredLimit() {
+        try (ApiServer api = serverWith(Setting.LIMITS_LISTING_KEYS, "7")) {
             api.request("GET", "/v1/kv/b?limit=5000");
-            assertThat(api.store.lists.getLast().limit()).isEqualTo(7);
+            assertThat(api.store.listRequests.getLast().limit()).isEqualTo(7);
         }
     }
 
@@ -203,7 +203,7 @@ class ClientLimitsTest {
                 "Transfer-Encoding: identity\r\nContent-Length: 5",
                 "X: y\nTransfer-Encoding: chunked"
             })
-    void noRequestIsSmuggledBehindOneWhoseEndIsUnclear(String framing) {
+    void ambiguousFramingIsRejectedToPreventRequestSmuggling(String framing) {
         try (ApiServer api = new ApiServer(3);
                 RawClient client = api.client()) {
             client.send(
@@ -212,8 +212,8 @@ class ClientLimitsTest {
                             + "\r\n\r\n0\r\n\r\nDELETE /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n");
 
             assertThat(client.receive().status()).isEqualTo(400);
-            await(api, "connections", count -> count == 0);
-            await(api, "requests.running", count -> count == 0);
+            awaitGauge(api, "connections", count -> count == 0);
+            awaitGauge(api, "requests.running", count -> count == 0);
             assertThat(api.store.puts).isEmpty();
         }
     }

@@ -38,43 +38,44 @@ class MetadataLogFileTest {
         file = new DurableFile(directory, "agreement");
     }
 
-    private static MetadataLogFile.Content beginning(int port, long incarnation) {
+    private static MetadataLogFile.Content initialContent(int port, long incarnation) {
         return new MetadataLogFile.Content(
                 new TreeMap<>(Map.of(N1, new HostPort("h", port))),
-                DurableState.fresh(Snapshot.NOTHING, incarnation));
+                DurableState.fresh(Snapshot.EMPTY, incarnation));
     }
 
     /** What a node finds at its start, if it began so where there is nothing to find. */
-    private MetadataLogFile.Content found(MetadataLogFile.Content beginning) throws StartException {
-        MetadataLogFile.Content found = MetadataLogFile.find(file);
-        if (found == null) {
-            MetadataLogFile.begin(file, beginning);
+    private MetadataLogFile.Content readOrInitialize(MetadataLogFile.Content initial)
+            throws StartException {
+        MetadataLogFile.Content stored = MetadataLogFile.read(file);
+        if (stored == null) {
+            MetadataLogFile.initialize(file, initial);
         }
-        return found == null ? beginning : found;
+        return stored == null ? initial : stored;
     }
 
     @Test
-    void theFirstStartCountsWhateverLaterOnesAreGiven() throws Exception {
-        MetadataLogFile.Content first = found(beginning(1, 5));
-        assertThat(first).isEqualTo(beginning(1, 5));
-        assertThat(found(beginning(2, 6))).isEqualTo(first);
+    void laterStartsKeepContentOfFirstStart() throws Exception {
+        MetadataLogFile.Content first = readOrInitialize(initialContent(1, 5));
+        assertThat(first).isEqualTo(initialContent(1, 5));
+        assertThat(readOrInitialize(initialContent(2, 6))).isEqualTo(first);
     }
 
     @Test
-    void whatIsSavedIsFoundAgainWithTheInitialMembers() throws Exception {
-        MetadataLogFile.Content first = found(beginning(1, 5));
+    void savedStateIsReadBackWithInitialMembers() throws Exception {
+        MetadataLogFile.Content first = readOrInitialize(initialContent(1, 5));
         CountDownLatch durable = new CountDownLatch(1);
         MetadataLogFile store = new MetadataLogFile(file, first, Runnable::run);
         LogState later = first.state().with(new StateWrite.Enrolled());
         store.save(DurableStateCodec.encode(later), durable::countDown);
         durable.await();
-        assertThat(found(beginning(2, 6)))
+        assertThat(readOrInitialize(initialContent(2, 6)))
                 .isEqualTo(new MetadataLogFile.Content(first.initialMembers(), later));
     }
 
     @Test
     void aStateIsNotSavedUntilTheWriteBeforeItHasSucceeded() throws Exception {
-        MetadataLogFile.Content first = found(beginning(1, 5));
+        MetadataLogFile.Content first = readOrInitialize(initialContent(1, 5));
         LogState later = first.state().with(new StateWrite.Enrolled());
         List<Long> sizes = new CopyOnWriteArrayList<>();
         CountDownLatch durable = new CountDownLatch(1);
@@ -92,12 +93,12 @@ class MetadataLogFileTest {
 
         durable.await();
         assertThat(sizes).containsExactly(0L, 0L);
-        assertThat(found(first).state()).isEqualTo(later);
+        assertThat(readOrInitialize(first).state()).isEqualTo(later);
     }
 
     @Test
-    void nothingIsWrittenOnceItIsAbandoned() throws Exception {
-        MetadataLogFile.Content first = found(beginning(1, 5));
+    void abandonedFileIsNotWritten() throws Exception {
+        MetadataLogFile.Content first = readOrInitialize(initialContent(1, 5));
         MetadataLogFile store = new MetadataLogFile(file, first, Runnable::run);
         store.abandon();
         store.save(
@@ -105,29 +106,29 @@ class MetadataLogFileTest {
                 () -> {
                     throw new IllegalStateException("it cannot be durable");
                 });
-        assertThat(found(beginning(2, 6))).isEqualTo(first);
+        assertThat(readOrInitialize(initialContent(2, 6))).isEqualTo(first);
     }
 
     @Test
-    void aDamagedFileBeginsAnewUnderANewIncarnation() throws Exception {
-        found(beginning(1, 5));
+    void corruptFileIsReinitializedWithNewIncarnation() throws Exception {
+        readOrInitialize(initialContent(1, 5));
         Path path = directory.resolve("agreement");
         byte[] bytes = Files.readAllBytes(path);
         bytes[bytes.length - 1] ^= 1;
         Files.write(path, bytes);
-        assertThat(found(beginning(1, 6))).isEqualTo(beginning(1, 6));
-        assertThat(found(beginning(1, 7))).isEqualTo(beginning(1, 6));
+        assertThat(readOrInitialize(initialContent(1, 6))).isEqualTo(initialContent(1, 6));
+        assertThat(readOrInitialize(initialContent(1, 7))).isEqualTo(initialContent(1, 6));
     }
 
     @Test
     void aFileOfANewerVersionIsRejectedAndKept() throws IOException {
         file.write(new byte[] {2, 0});
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> found(beginning(1, 5)))
+                .isThrownBy(() -> readOrInitialize(initialContent(1, 5)))
                 .withMessageContaining("format 2");
         assertThat(file.read())
                 .isInstanceOfSatisfying(
-                        DurableFile.Sound.class,
-                        sound -> assertThat(sound.bytes()).containsExactly(2, 0));
+                        DurableFile.Intact.class,
+                        intact -> assertThat(intact.bytes()).containsExactly(2, 0));
     }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MetricsPageTest {
 
     private static final ManualPage PAGE = ManualPage.named("metrics");
-    private static final Pattern HEAD = Pattern.compile("# (HELP|TYPE) (\\S+) ?(.*)");
+    private static final Pattern HELP_OR_TYPE = Pattern.compile("# (HELP|TYPE) (\\S+) ?(.*)");
     private static final Pattern SAMPLE = Pattern.compile("([a-z_0-9]+)(?:\\{(.*)})? \\S+");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
 
@@ -49,8 +49,8 @@ class MetricsPageTest {
                 new HostContext(
                         1,
                         "test",
-                        broken -> {
-                            throw new IllegalStateException(broken);
+                        error -> {
+                            throw new IllegalStateException(error);
                         });
         LocalCluster cluster = new LocalCluster(2, 0, directory, Settings.defaults(), host);
         cluster.start();
@@ -65,13 +65,13 @@ class MetricsPageTest {
     }
 
     private static void read(String line) {
-        Matcher head = HEAD.matcher(line);
-        if (head.matches()) {
-            Metric metric = METRICS.computeIfAbsent(head.group(2), _ -> new Metric());
-            if (head.group(1).equals("HELP")) {
-                metric.help = head.group(3);
+        Matcher comment = HELP_OR_TYPE.matcher(line);
+        if (comment.matches()) {
+            Metric metric = METRICS.computeIfAbsent(comment.group(2), _ -> new Metric());
+            if (comment.group(1).equals("HELP")) {
+                metric.help = comment.group(3);
             } else {
-                metric.type = head.group(3);
+                metric.type = comment.group(3);
             }
             return;
         }
@@ -97,7 +97,12 @@ class MetricsPageTest {
         Map<String, List<String>> rows = new TreeMap<>();
         PAGE.rows(heading)
                 .forEach(row ->
-                        assertThat(rows.put(ManualPage.code(row.getFirst()).iterator().next(), row))
+                        assertThat(
+                                        rows.put(
+                                                ManualPage.codeSpans(row.getFirst())
+                                                        .iterator()
+                                                        .next(),
+                                                row))
                                 .isNull());
         return rows;
     }
@@ -124,27 +129,29 @@ class MetricsPageTest {
 
     @Test
     void thePageNamesEachMetricOfTheProcess() {
-        Set<String> ofProcess = new TreeSet<>(METRICS.keySet());
-        ofProcess.removeIf(name -> name.startsWith("coterie_"));
-        assertThat(ManualPage.code(String.join(" ", PAGE.section("## Process metrics"))))
-                .containsAll(ofProcess);
+        Set<String> processMetrics = new TreeSet<>(METRICS.keySet());
+        processMetrics.removeIf(name -> name.startsWith("coterie_"));
+        assertThat(ManualPage.codeSpans(String.join(" ", PAGE.section("## Process metrics"))))
+                .containsAll(processMetrics);
     }
 
     @Test
-    void thePageNamesEachValueOfALabelThatTheCodeGives() {
+    void pageListsEveryLabelValue() {
         assertThat(rows("## Events").keySet()).isEqualTo(values("coterie_events_total", "event"));
         assertThat(rows("## Consensus events").keySet())
                 .isEqualTo(values("coterie_consensus_events_total", "event"));
-        Map<String, Set<String>> ofPage = new TreeMap<>();
-        rows("## Labels").forEach((label, row) -> ofPage.put(label, ManualPage.code(row.get(1))));
+        Map<String, Set<String>> documented = new TreeMap<>();
+        rows("## Labels")
+                .forEach((label, row) -> documented.put(label, ManualPage.codeSpans(row.get(1))));
         for (String label : List.of("method", "status")) {
-            assertThat(ofPage.get(label)).isEqualTo(values("coterie_http_requests_seconds", label));
+            assertThat(documented.get(label))
+                    .isEqualTo(values("coterie_http_requests_seconds", label));
         }
         for (ApiOperation operation : ApiOperation.values()) {
-            assertThat(ofPage.get("operation"))
+            assertThat(documented.get("operation"))
                     .contains(operation.name().toLowerCase(Locale.ROOT).replace('_', '-'));
         }
-        assertThat(ofPage.get("state")).isEqualTo(values("coterie_members", "state"));
+        assertThat(documented.get("state")).isEqualTo(values("coterie_members", "state"));
     }
 
     private static Set<String> values(String metric, String label) {
@@ -152,7 +159,7 @@ class MetricsPageTest {
     }
 
     @Test
-    void eachMetricSaysWhatItIs() {
+    void everyMetricHasHelpTextAndType() {
         METRICS.forEach((name, metric) -> {
             assertThat(metric.help).as(name).isNotBlank();
             assertThat(metric.type).as(name).isNotBlank().isLowerCase();

@@ -12,17 +12,17 @@ import org.junit.jupiter.api.Test;
 class RepairViewTest {
 
     @Test
-    void aShardThatHasStoppedHasNoTrustedTreeAndEndsNoNode() {
-        ScriptedCluster troupe = new ScriptedCluster(3, 8);
-        troupe.pass(50);
-        StorageEngine engine = troupe.engine("n1");
+    void stoppedShardReportsUntrustedTreesWithoutCrashingNode() {
+        ScriptedCluster cluster = new ScriptedCluster(3, 8);
+        cluster.advanceMillis(50);
+        StorageEngine engine = cluster.engine("n1");
         engine.close(() -> {});
-        List<RepairStatus.Comparisons> heard = new ArrayList<>();
+        List<RepairStatus.RepairState> results = new ArrayList<>();
 
-        new RepairView(troupe.node("n1"), List.of(engine), List.of(Runnable::run))
-                .comparisons(heard::add);
-        troupe.pass(50);
+        new RepairView(cluster.node("n1"), List.of(engine), List.of(Runnable::run))
+                .collectRepairState(results::add);
+        cluster.advanceMillis(50);
 
-        assertThat(heard).extracting(RepairStatus.Comparisons::untrustedTrees).containsExactly(8);
+        assertThat(results).extracting(RepairStatus.RepairState::untrustedTrees).containsExactly(8);
     }
 }

@@ -2,7 +2,7 @@ package coterie.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.server.StartupProgress.Contact;
+import coterie.server.StartupProgress.ConnectionState;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,16 +21,17 @@ class StartupProgressTest {
         "a majority without a lease,   CONNECTED, ABSENT,    false, false, true,  15",
         "isolated,                     ABSENT,    ABSENT,    false, false, false, 5"
     })
-    void aNodeWaitsLongestWhenWaitingWillHelp(
+    void startupTimeoutIsLongestWhileConsensusIsPendingAndPossible(
             String situation,
-            Contact first,
-            Contact second,
+            ConnectionState first,
+            ConnectionState second,
             boolean mayServeStrict,
-            boolean hasAgreed,
+            boolean hasLeaseAndFeatures,
             boolean isVerified,
             int seconds) {
         StartupProgress progress =
-                new StartupProgress(List.of(first, second), mayServeStrict, hasAgreed, isVerified);
+                new StartupProgress(
+                        List.of(first, second), mayServeStrict, hasLeaseAndFeatures, isVerified);
 
         assertThat(progress.timeout()).as(situation).hasSeconds(seconds);
     }

@@ -8,16 +8,16 @@ public sealed interface Change {
     /**
      * Stores the record.
      *
-     * @param answer the context to return to the client, which covers only what that client has
-     *     seen
+     * @param clientContext the context to return to the client, which covers only what that client
+     *     has seen
      */
-    record Store(StoredRecord record, CausalContext answer) implements Change {}
+    record Store(StoredRecord record, CausalContext clientContext) implements Change {}
 
     /**
      * The record already contains the update, so nothing is written. The record may not be synced
      * yet.
      */
-    record Keep(StoredRecord record) implements Change {}
+    record Unchanged(StoredRecord record) implements Change {}
 
     /** The slot is now empty, or already was. */
     enum Remove implements Change {
@@ -25,15 +25,15 @@ public sealed interface Change {
     }
 
     /** The stored version is not the one that the update expected. Nothing is written. */
-    enum Differs implements Change {
-        DIFFERS
+    enum VersionMismatch implements Change {
+        VERSION_MISMATCH
     }
 
     /**
      * A hint that does not count towards W exceeded its target's size limit. Any earlier hint is
      * unchanged, and the same transaction records a pending repair ({@link PendingRepair}).
      */
-    enum Dropped implements Change {
+    enum HintDropped implements Change {
         DROPPED
     }
 
@@ -64,5 +64,5 @@ public sealed interface Change {
      *
      * @param lastIssued the counter of the shard's last dot
      */
-    record UnknownDots(long lastIssued) implements WriteRejection {}
+    record UnissuedDot(long lastIssued) implements WriteRejection {}
 }

@@ -8,12 +8,12 @@ import java.util.Arrays;
 /**
  * Selects the keys of a change feed.
  *
- * @param ofCells whether it selects cells, which hold strong keys, instead of records
+ * @param forRegisters whether it selects cells, which hold strong keys, instead of records
  * @param endPartition the first partition that is not selected
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ChangeFilter(
-        String bucket, boolean ofCells, byte[] prefix, int firstPartition, int endPartition) {
+        String bucket, boolean forRegisters, byte[] prefix, int firstPartition, int endPartition) {
     public boolean selects(PartitionId partition) {
         return partition.value() >= firstPartition && partition.value() < endPartition;
     }

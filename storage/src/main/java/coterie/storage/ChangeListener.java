@@ -5,5 +5,5 @@ import coterie.ring.Key;
 /** Receives the keys that a commit has written, after its sync and on the shard's mailbox. */
 @FunctionalInterface
 public interface ChangeListener {
-    void changed(Key key, boolean ofCell);
+    void onChange(Key key, boolean isRegister);
 }

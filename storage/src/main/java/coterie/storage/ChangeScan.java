@@ -30,12 +30,12 @@ public record ChangeScan(
      *
      * @param from the position after which it begins
      * @param to the number of the last row that it covers
-     * @param isIndexed whether the keys from before the feed all have their rows
+     * @param isIndexComplete whether the keys from before the feed all have their rows
      */
     public record Result(
             ChangePosition from,
             List<Entry> entries,
             long to,
             boolean isAtEnd,
-            boolean isIndexed) {}
+            boolean isIndexComplete) {}
 }

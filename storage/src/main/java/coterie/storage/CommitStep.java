@@ -8,7 +8,7 @@ package coterie.storage;
 public record CommitStep(Slot slot, Update update, UpdateListener listener) {
 
     public CommitStep {
-        if (!slot.takes(update)) {
+        if (!slot.accepts(update)) {
             throw new IllegalArgumentException(update + " is not meant for " + slot);
         }
     }

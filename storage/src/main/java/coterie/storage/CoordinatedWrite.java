@@ -14,29 +14,29 @@ import org.jspecify.annotations.Nullable;
  * An update that applies a client's write or delete at the coordinating replica. It issues a new
  * dot, and supersedes the siblings that the client has seen.
  *
- * @param seen the client's context, or null. Without a context, a delete covers everything on this
- *     replica, and a write covers the tombstones if there is nothing else, because the client
+ * @param context the client's context, or null. Without a context, a delete covers everything on
+ *     this replica, and a write covers the tombstones if there is nothing else, because the client
  *     intends to recreate the key
  * @param value the value to store
  * @param writtenAtMillis the coordinator's clock; with last-write-wins, the minimum timestamp of
  *     the write (see {@link HybridClock})
- * @param copies the request's N
+ * @param replicaCount the request's N
  * @param limits the limits beyond which the write is rejected
  * @param lastWriteWins whether the write supersedes all siblings on this replica, seen or not, and
  *     gets a later timestamp than all of them
- * @param forgotten the context entries that all replicas have pruned but that the client may still
- *     send; they are ignored unless the record contains them again
+ * @param prunedContext the context entries that all replicas have pruned but that the client may
+ *     still send; they are ignored unless the record contains them again
  * @param clusterMillis the cluster time, or {@link Value#NO_TIME}. Siblings that have expired by
  *     then are dropped, so that they do not fill the key
  */
 public record CoordinatedWrite(
-        @Nullable CausalContext seen,
+        @Nullable CausalContext context,
         Value value,
         long writtenAtMillis,
-        int copies,
+        int replicaCount,
         SiblingLimits limits,
         boolean lastWriteWins,
-        CausalContext forgotten,
+        CausalContext prunedContext,
         long clusterMillis)
         implements Update {
 
@@ -44,21 +44,21 @@ public record CoordinatedWrite(
      * The most single dots in a context that a client gets, about 2 KB of a header. A client comes
      * to so many if it writes as often, and never reads, while somebody else's value stands beside.
      */
-    static final int MAX_ANSWERED_SINGLES = 256;
+    static final int MAX_RESPONSE_SINGLE_DOTS = 256;
 
     /** One of a key of which nothing was forgotten. */
     public CoordinatedWrite(
-            @Nullable CausalContext seen,
+            @Nullable CausalContext context,
             Value value,
             long writtenAtMillis,
-            int copies,
+            int replicaCount,
             SiblingLimits limits,
             boolean lastWriteWins) {
         this(
-                seen,
+                context,
                 value,
                 writtenAtMillis,
-                copies,
+                replicaCount,
                 limits,
                 lastWriteWins,
                 CausalContext.EMPTY,
@@ -67,87 +67,94 @@ public record CoordinatedWrite(
 
     /** One that supersedes what its client has seen. */
     public CoordinatedWrite(
-            @Nullable CausalContext seen,
+            @Nullable CausalContext context,
             Value value,
             long writtenAtMillis,
-            int copies,
+            int replicaCount,
             SiblingLimits limits) {
-        this(seen, value, writtenAtMillis, copies, limits, false);
+        this(context, value, writtenAtMillis, replicaCount, limits, false);
     }
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        Siblings before = held.siblings().withoutExpired(clusterMillis);
-        if (value instanceof Content && before.hasEntries()) {
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        Siblings existing = current.siblings().withoutExpired(clusterMillis);
+        if (value instanceof Content && existing.hasMapEntries()) {
             return Change.WrongType.WRONG_TYPE;
         }
-        CausalContext covered = coveredOf(before);
-        if (covered.greatestCounterOf(dots.incarnation()) > dots.last()) {
-            return new Change.UnknownDots(dots.last());
+        CausalContext superseded = supersededContext(existing);
+        if (superseded.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
+            return new Change.UnissuedDot(dotSource.lastCounter());
         }
-        Change.@Nullable WriteRejection rejection = overLimit(before, covered);
+        Change.@Nullable WriteRejection rejection = checkLimits(existing, superseded);
         if (rejection != null) {
             return rejection;
         }
-        Dot dot = freshDot(held, dots);
-        Siblings after = before.write(covered, new Sibling(dot, timeAfter(held.siblings()), value));
-        boolean sawAll = after.values().size() == 1;
-        CausalContext answer = sawAll ? after.context() : bounded(covered, dot);
-        int most =
-                held instanceof RecordLookup.Found found
-                        ? Math.max(copies, found.record().copies())
-                        : copies;
+        Dot dot = freshDot(current, dotSource);
+        Siblings updated =
+                existing.write(
+                        superseded, new Sibling(dot, chooseTimestamp(current.siblings()), value));
+        boolean replacedAllSiblings = updated.values().size() == 1;
+        CausalContext clientContext =
+                replacedAllSiblings ? updated.context() : boundedClientContext(superseded, dot);
+        int maxReplicaCount =
+                current instanceof RecordLookup.Found found
+                        ? Math.max(replicaCount, found.record().replicaCount())
+                        : replicaCount;
         return new Change.Store(
-                new StoredRecord(after, most, dot.actor(), held.verified()), answer);
+                new StoredRecord(updated, maxReplicaCount, dot.actor(), current.verified()),
+                clientContext);
     }
 
-    private CausalContext coveredOf(Siblings before) {
-        CausalContext known =
-                seen == null ? null : seen.without(forgotten.without(before.context()));
+    private CausalContext supersededContext(Siblings existing) {
+        CausalContext clientContext =
+                context == null ? null : context.without(prunedContext.without(existing.context()));
         if (lastWriteWins) {
-            return known == null ? before.context() : before.context().join(known);
+            return clientContext == null
+                    ? existing.context()
+                    : existing.context().join(clientContext);
         }
-        return known != null ? known : impliedBy(before);
+        return clientContext != null ? clientContext : defaultContext(existing);
     }
 
-    private long timeAfter(Siblings before) {
-        Sibling last = lastWriteWins ? before.lastWritten() : null;
-        return last == null
+    private long chooseTimestamp(Siblings existing) {
+        Sibling latestSibling = lastWriteWins ? existing.lastWritten() : null;
+        return latestSibling == null
                 ? writtenAtMillis
-                : Math.max(writtenAtMillis, HybridClock.after(last.writtenAtMillis()));
+                : Math.max(writtenAtMillis, HybridClock.after(latestSibling.writtenAtMillis()));
     }
 
-    private CausalContext impliedBy(Siblings before) {
-        return value instanceof Tombstone || before.isAbsent()
-                ? before.context()
+    private CausalContext defaultContext(Siblings existing) {
+        return value instanceof Tombstone || existing.isAbsent()
+                ? existing.context()
                 : CausalContext.EMPTY;
     }
 
-    private Change.@Nullable WriteRejection overLimit(Siblings before, CausalContext covered) {
+    private Change.@Nullable WriteRejection checkLimits(
+            Siblings existing, CausalContext superseded) {
         int count = 1;
         long bytes = value.sizeBytes();
-        for (Sibling sibling : before.values()) {
-            if (!covered.covers(sibling.dot())) {
+        for (Sibling sibling : existing.values()) {
+            if (!superseded.covers(sibling.dot())) {
                 count++;
                 bytes += sibling.value().sizeBytes();
             }
         }
-        if (count > limits.count() && count > before.values().size()) {
-            return new Change.TooManySiblings(limits.count());
+        if (count > limits.maxCount() && count > existing.values().size()) {
+            return new Change.TooManySiblings(limits.maxCount());
         }
-        return bytes > limits.bytes() && bytes > before.sizeBytes()
-                ? new Change.SiblingsTooLarge(limits.bytes())
+        return bytes > limits.maxBytes() && bytes > existing.sizeBytes()
+                ? new Change.SiblingsTooLarge(limits.maxBytes())
                 : null;
     }
 
     /**
      * Under the record's actor if it has one of this incarnation, else as the birth of a new one.
      */
-    static Dot freshDot(RecordLookup held, DotSource dots) {
-        long counter = dots.next();
-        Actor actor = held instanceof RecordLookup.Found found ? found.record().actor() : null;
-        if (actor == null || actor.incarnation() != dots.incarnation()) {
-            actor = new Actor(dots.incarnation(), counter);
+    static Dot freshDot(RecordLookup current, DotSource dotSource) {
+        long counter = dotSource.nextCounter();
+        Actor actor = current instanceof RecordLookup.Found found ? found.record().actor() : null;
+        if (actor == null || actor.incarnation() != dotSource.incarnation()) {
+            actor = new Actor(dotSource.incarnation(), counter);
         }
         return new Dot(actor, counter);
     }
@@ -161,14 +168,14 @@ public record CoordinatedWrite(
      * that the write superseded, or replicas that learn of both in another order end up with other
      * siblings.
      */
-    private static CausalContext bounded(CausalContext seen, Dot dot) {
-        CausalContext withOwn = seen.withSingle(dot);
-        return withOwn.singles().size() <= MAX_ANSWERED_SINGLES ? withOwn : seen;
+    private static CausalContext boundedClientContext(CausalContext context, Dot dot) {
+        CausalContext withNewDot = context.withSingleDot(dot);
+        return withNewDot.singleDots().size() <= MAX_RESPONSE_SINGLE_DOTS ? withNewDot : context;
     }
 
     /** A hint that was coordinated stands for a primary's acknowledgement. */
     @Override
-    public boolean countedAfter(boolean before) {
+    public boolean countsTowardsQuorum(boolean wasCounted) {
         return true;
     }
 
@@ -178,7 +185,7 @@ public record CoordinatedWrite(
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return value instanceof Tombstone;
     }
 }

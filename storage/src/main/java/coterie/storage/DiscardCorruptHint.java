@@ -11,12 +11,14 @@ package coterie.storage;
 public record DiscardCorruptHint(long order) implements Update {
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        return held instanceof RecordLookup.Damaged ? Change.Remove.REMOVE : Change.Differs.DIFFERS;
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        return current instanceof RecordLookup.Corrupt
+                ? Change.Remove.REMOVE
+                : Change.VersionMismatch.VERSION_MISMATCH;
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return true;
     }
 }

@@ -10,14 +10,14 @@ public interface DotSource {
     long incarnation();
 
     /** The last counter issued under whatever record, 0 if none. */
-    long last();
+    long lastCounter();
 
     /** Takes the next counter. It is persisted with the transaction that asked for it. */
-    long next();
+    long nextCounter();
 
     /**
      * Goes on under a new incarnation, before the next dot: somebody has shown a dot of this one
      * that this shard does not remember having issued, so its directory was copied back.
      */
-    void renew();
+    void renewIncarnation();
 }

@@ -13,18 +13,19 @@ package coterie.storage;
 public record DropRecord(ExpectedVersion expected) implements Update {
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        return switch (held) {
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        return switch (current) {
             case RecordLookup.Missing _ -> Change.Remove.REMOVE;
             case RecordLookup.Found(StoredRecord record)
-                    when record.verified() && expected.is(record) ->
+                    when record.verified() && expected.matches(record) ->
                     Change.Remove.REMOVE;
-            case RecordLookup.Found _, RecordLookup.Damaged _ -> Change.Differs.DIFFERS;
+            case RecordLookup.Found _, RecordLookup.Corrupt _ ->
+                    Change.VersionMismatch.VERSION_MISMATCH;
         };
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return true;
     }
 }

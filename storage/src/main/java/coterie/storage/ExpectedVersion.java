@@ -17,11 +17,11 @@ public record ExpectedVersion(Key key, VersionDigest digest) {
     }
 
     private static VersionDigest digestOf(Key key, StoredRecord record) {
-        return VersionDigest.of(key, record.siblings(), record.copies());
+        return VersionDigest.of(key, record.siblings(), record.replicaCount());
     }
 
     /** Whether the record is the version that was seen. */
-    boolean is(StoredRecord record) {
+    boolean matches(StoredRecord record) {
         return digestOf(key, record).equals(digest);
     }
 }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
  * A request for one page of the expiry index, earliest first. The index has a row for each record
  * or cell with a value to free. A row may be stale, so its key must be checked again.
  *
- * @param ofCells whether to scan the rows of cells instead of records
+ * @param forRegisters whether to scan the rows of cells instead of records
  * @param untilMillis the latest expiry time to include
  * @param after the row at which the previous page ended, or null for the first page
  * @param maxRows the maximum number of rows, at least 1
  */
-public record ExpiryScan(boolean ofCells, long untilMillis, @Nullable Entry after, int maxRows)
+public record ExpiryScan(boolean forRegisters, long untilMillis, @Nullable Entry after, int maxRows)
         implements TableScan<Page<ExpiryScan.Entry, ExpiryScan.Entry>> {
     /** A key and the earliest expiry time of its values. */
     public record Entry(long expiresAtMillis, PartitionId partition, Key key) {}

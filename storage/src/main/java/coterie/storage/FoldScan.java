@@ -2,7 +2,7 @@ package coterie.storage;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.map.TotalVersion;
+import coterie.storage.map.CounterSubtotalVersion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * A request for one page of a partition's maps that have totals to fold.
  *
  * @param key the key at which the previous page ended, or null for the first page
- * @param isOnlyKey whether the page is to have that key instead, and no other
+ * @param isSingleKey whether the page is to have that key instead, and no other
  */
-public record FoldScan(PartitionId partition, @Nullable Key key, boolean isOnlyKey)
+public record FoldScan(PartitionId partition, @Nullable Key key, boolean isSingleKey)
         implements TableScan<Page<FoldScan.Entry, Key>> {
 
     /**
@@ -21,5 +21,6 @@ public record FoldScan(PartitionId partition, @Nullable Key key, boolean isOnlyK
      * @param commit the number of the commit that listed its totals
      * @param totals the listed totals that are unchanged
      */
-    public record Entry(Key key, int copies, long commit, List<TotalVersion> totals) {}
+    public record Entry(
+            Key key, int replicaCount, long commit, List<CounterSubtotalVersion> totals) {}
 }

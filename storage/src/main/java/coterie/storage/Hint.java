@@ -6,13 +6,14 @@ import coterie.ring.Key;
  * A record stored for an unreachable node, for hinted handoff.
  *
  * @param record the record, with the actor under which this node issues dots on the hint
- * @param counted whether the hint may have counted towards a write's W; if so, it must not expire
- *     before a primary has stored it
- * @param sinceMillis this node's wall clock when the hint was first written; later writes do not
- *     change it
+ * @param countsTowardsQuorum whether the hint may have counted towards a write's W; if so, it must
+ *     not expire before a primary has stored it
+ * @param createdAtMillis this node's wall clock when the hint was first written; later writes do
+ *     not change it
  * @param order the number that sorts a target's hints by their first write, at least 1
  */
-public record Hint(StoredRecord record, boolean counted, long sinceMillis, long order) {
+public record Hint(
+        StoredRecord record, boolean countsTowardsQuorum, long createdAtMillis, long order) {
 
     /** What a hint takes beside its key and values: headers, and its row in the order of hints. */
     private static final int OVERHEAD_BYTES = 128;
@@ -30,7 +31,7 @@ public record Hint(StoredRecord record, boolean counted, long sinceMillis, long 
      * What it weighs against the bound of its target, in bytes: about what it takes on disk, and a
      * function of the object and its key alone.
      */
-    public static long weightBytes(Key key, StoredRecord record) {
+    public static long accountedBytes(Key key, StoredRecord record) {
         return OVERHEAD_BYTES
                 + 2L * (key.bucket().length() + key.bytes().length)
                 + record.siblings().sizeBytes()

@@ -4,21 +4,21 @@ package coterie.storage;
 public sealed interface HintLookup {
 
     /** The same as an update sees it. */
-    RecordLookup held();
+    RecordLookup toRecordLookup();
 
     /** Whether it may have counted towards a write's W. */
-    boolean counted();
+    boolean countsTowardsQuorum();
 
     /** A hint that passed its checksums. */
     record Found(Hint hint) implements HintLookup {
         @Override
-        public RecordLookup held() {
+        public RecordLookup toRecordLookup() {
             return new RecordLookup.Found(hint.record());
         }
 
         @Override
-        public boolean counted() {
-            return hint.counted();
+        public boolean countsTowardsQuorum() {
+            return hint.countsTowardsQuorum();
         }
     }
 
@@ -27,27 +27,27 @@ public sealed interface HintLookup {
         MISSING;
 
         @Override
-        public RecordLookup held() {
+        public RecordLookup toRecordLookup() {
             return RecordLookup.Missing.MISSING;
         }
 
         @Override
-        public boolean counted() {
+        public boolean countsTowardsQuorum() {
             return false;
         }
     }
 
     /** A hint that failed a checksum, so its contents are unknown. */
-    enum Damaged implements HintLookup {
-        DAMAGED;
+    enum Corrupt implements HintLookup {
+        CORRUPT;
 
         @Override
-        public RecordLookup held() {
-            return RecordLookup.Damaged.DAMAGED;
+        public RecordLookup toRecordLookup() {
+            return RecordLookup.Corrupt.CORRUPT;
         }
 
         @Override
-        public boolean counted() {
+        public boolean countsTowardsQuorum() {
             return false;
         }
     }

@@ -34,15 +34,15 @@ public final class HybridClock {
      * The least time of the next write.
      *
      * @param wallMillis the wall clock, milliseconds since 1970
-     * @param seenMillis the greatest time that the write's client has seen, or null for none
+     * @param clientMillis the greatest time that the write's client has seen, or null for none
      */
-    public long leastFor(long wallMillis, @Nullable Long seenMillis) {
-        long least = Math.max(wallMillis, lastMillis);
-        return seenMillis == null ? least : Math.max(least, after(seenMillis));
+    public long minTimestamp(long wallMillis, @Nullable Long clientMillis) {
+        long minMillis = Math.max(wallMillis, lastMillis);
+        return clientMillis == null ? minMillis : Math.max(minMillis, after(clientMillis));
     }
 
     /** A write was issued with this time. */
-    public void issued(long millis) {
+    public void recordIssued(long millis) {
         lastMillis = Math.max(lastMillis, millis);
     }
 

@@ -36,7 +36,7 @@ public record KeyRange(
             byte @Nullable [] from,
             byte @Nullable [] before,
             boolean reverse) {
-        if (!Key.isBucket(bucket) && !Key.isOwnBucket(bucket)) {
+        if (!Key.isClientBucket(bucket) && !Key.isInternalBucket(bucket)) {
             throw new IllegalArgumentException("bucket '" + bucket + "' is not " + Key.BUCKET_RULE);
         }
         if (isTooLong(prefix) || isTooLong(from) || isTooLong(before)) {

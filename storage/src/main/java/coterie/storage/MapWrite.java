@@ -23,41 +23,47 @@ import org.jspecify.annotations.Nullable;
  * and supersedes the entries of its identity. The answer of its result is the context before those
  * dots.
  *
- * @param read what a read has found for its removals, or {@link Siblings#NONE}. It is merged,
- *     because joining a context alone would remove every entry that this replica lacks
- * @param seen the client's context, to which removals are limited, or null
+ * @param readSiblings what a read has found for its removals, or {@link Siblings#NONE}. It is
+ *     merged, because joining a context alone would remove every entry that this replica lacks
+ * @param context the client's context, to which removals are limited, or null
  * @param writtenAtMillis the coordinator's clock
- * @param copies the request's N
+ * @param replicaCount the request's N
  * @param clusterMillis the cluster time, which an update with a request id requires
  */
 public record MapWrite(
         MapUpdate update,
-        Siblings read,
-        @Nullable CausalContext seen,
+        Siblings readSiblings,
+        @Nullable CausalContext context,
         long writtenAtMillis,
-        int copies,
+        int replicaCount,
         long clusterMillis)
         implements Update {
 
     /** An entry that has no dot yet. */
-    private record Draft(MapEntry entry, long millis) {}
+    private record Draft(MapEntry entry, long timestampMillis) {}
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        if (read.context().greatestCounterOf(dots.incarnation()) > dots.last()) {
-            dots.renew();
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        if (readSiblings.context().greatestCounterOf(dotSource.incarnation())
+                > dotSource.lastCounter()) {
+            dotSource.renewIncarnation();
         }
-        Siblings merged = read.context().isEmpty() ? held.siblings() : held.siblings().merge(read);
-        Siblings before = merged.withoutExpired(clusterMillis);
-        StoredRecord record = held instanceof RecordLookup.Found found ? found.record() : null;
+        Siblings merged =
+                readSiblings.context().isEmpty()
+                        ? current.siblings()
+                        : current.siblings().merge(readSiblings);
+        Siblings existing = merged.withoutExpired(clusterMillis);
+        StoredRecord record = current instanceof RecordLookup.Found found ? found.record() : null;
         Actor actor = record == null ? null : record.actor();
-        Actor running = actor != null && actor.incarnation() == dots.incarnation() ? actor : null;
-        int most = record == null ? copies : Math.max(copies, record.copies());
+        Actor activeActor =
+                actor != null && actor.incarnation() == dotSource.incarnation() ? actor : null;
+        int maxReplicaCount =
+                record == null ? replicaCount : Math.max(replicaCount, record.replicaCount());
 
         Map<MapEntry.Identity, Draft> drafts = drafts();
-        Predicate<MapEntry> isNamed = removals();
-        List<Sibling> kept = new ArrayList<>(before.values().size() + drafts.size());
-        for (Sibling sibling : before.values()) {
+        Predicate<MapEntry> isRemovalTarget = removalFilter();
+        List<Sibling> retained = new ArrayList<>(existing.values().size() + drafts.size());
+        for (Sibling sibling : existing.values()) {
             MapEntry entry = MapEntry.of(sibling);
             if (entry == null) {
                 if (!sibling.isTombstone()) {
@@ -66,32 +72,34 @@ public record MapWrite(
             } else if (entry.hasRequestId() && drafts.containsKey(entry.identity())) {
                 // An earlier attempt was applied, but may not have reached W replicas.
                 return new Change.Store(
-                        new StoredRecord(before, most, actor, held.verified()), before.context());
-            } else if (!(isNamed.test(entry) && wasFound(sibling))
-                    && !supersede(sibling, entry, running, drafts)) {
-                kept.add(sibling);
+                        new StoredRecord(existing, maxReplicaCount, actor, current.verified()),
+                        existing.context());
+            } else if (!(isRemovalTarget.test(entry) && wasObserved(sibling))
+                    && !trySupersede(sibling, entry, activeActor, drafts)) {
+                retained.add(sibling);
             }
         }
 
         List<Value> values = new ArrayList<>(drafts.size());
         drafts.values().forEach(draft -> values.add(draft.entry().toContent()));
-        Change.WriteRejection rejection = overLimit(before, kept, values);
+        Change.WriteRejection rejection = checkLimits(existing, retained, values);
         if (rejection != null) {
             return rejection;
         }
-        Dot dot = CoordinatedWrite.freshDot(held, dots);
+        Dot dot = CoordinatedWrite.freshDot(current, dotSource);
         if (drafts.isEmpty()) {
             // Without a dot, replicas would have equal contexts but different entries.
-            kept.add(new Sibling(dot, writtenAtMillis, Tombstone.TOMBSTONE));
+            retained.add(new Sibling(dot, writtenAtMillis, Tombstone.TOMBSTONE));
         }
         int index = 0;
         for (Draft draft : drafts.values()) {
-            dot = index == 0 ? dot : new Dot(dot.actor(), dots.next());
-            kept.add(new Sibling(dot, draft.millis(), values.get(index++)));
+            dot = index == 0 ? dot : new Dot(dot.actor(), dotSource.nextCounter());
+            retained.add(new Sibling(dot, draft.timestampMillis(), values.get(index++)));
         }
-        Siblings after = Siblings.of(before.context().withVector(dot), kept);
+        Siblings updated = Siblings.of(existing.context().withAllUpTo(dot), retained);
         return new Change.Store(
-                new StoredRecord(after, most, dot.actor(), held.verified()), before.context());
+                new StoredRecord(updated, maxReplicaCount, dot.actor(), current.verified()),
+                existing.context());
     }
 
     private Map<MapEntry.Identity, Draft> drafts() {
@@ -104,26 +112,28 @@ public record MapWrite(
         return drafts;
     }
 
-    private Predicate<MapEntry> removals() {
+    private Predicate<MapEntry> removalFilter() {
         if (!update.hasRemovals()) {
             return _ -> false;
         }
         Set<MapEntry> removed = new HashSet<>(update.removed());
-        Set<String> cleared = new HashSet<>(update.cleared());
+        Set<String> cleared = new HashSet<>(update.removedFields());
         return entry -> cleared.contains(entry.field()) || removed.contains(entry);
     }
 
     /** A total goes as it was read, because its dot changes with every increment. */
-    private boolean wasFound(Sibling sibling) {
-        return read.context().covers(sibling.dot())
-                && (seen == null || sibling.value().isTotal() || seen.covers(sibling.dot()));
+    private boolean wasObserved(Sibling sibling) {
+        return readSiblings.context().covers(sibling.dot())
+                && (context == null
+                        || sibling.value().isCounterTotal()
+                        || context.covers(sibling.dot()));
     }
 
     /** Returns whether a new entry replaces this one, and then carries its total or time over. */
-    private static boolean supersede(
+    private static boolean trySupersede(
             Sibling sibling,
             MapEntry entry,
-            @Nullable Actor running,
+            @Nullable Actor activeActor,
             Map<MapEntry.Identity, Draft> drafts) {
         MapEntry.Identity identity = entry.identity();
         Draft draft = drafts.get(identity);
@@ -132,10 +142,10 @@ public record MapWrite(
         }
         switch (entry.kind()) {
             case COUNTER -> {
-                if (!entry.isRunningTotal() || !sibling.dot().actor().equals(running)) {
+                if (!entry.isRunningTotal() || !sibling.dot().actor().equals(activeActor)) {
                     return false;
                 }
-                drafts.put(identity, new Draft(draft.entry().plus(entry), draft.millis()));
+                drafts.put(identity, new Draft(draft.entry().plus(entry), draft.timestampMillis()));
             }
             case REGISTER ->
                     drafts.put(
@@ -143,7 +153,7 @@ public record MapWrite(
                             new Draft(
                                     draft.entry(),
                                     Math.max(
-                                            draft.millis(),
+                                            draft.timestampMillis(),
                                             HybridClock.after(sibling.writtenAtMillis()))));
             case SET, FLAG -> {}
         }
@@ -151,28 +161,31 @@ public record MapWrite(
     }
 
     /** Merges can exceed the limits, so only growth is rejected. */
-    private Change.@Nullable WriteRejection overLimit(
-            Siblings before, List<Sibling> kept, List<Value> added) {
-        int count = kept.size() + added.size();
+    private Change.@Nullable WriteRejection checkLimits(
+            Siblings existing, List<Sibling> retained, List<Value> added) {
+        int count = retained.size() + added.size();
         if (count > MapUpdate.MAX_ENTRIES
-                && count > before.values().stream().filter(one -> !one.isTombstone()).count()) {
+                && count
+                        > existing.values().stream()
+                                .filter(sibling -> !sibling.isTombstone())
+                                .count()) {
             return new Change.TooManySiblings(MapUpdate.MAX_ENTRIES);
         }
         long bytes = 0;
-        for (Sibling sibling : kept) {
+        for (Sibling sibling : retained) {
             bytes += sibling.value().sizeBytes();
         }
         for (Value value : added) {
             bytes += value.sizeBytes();
         }
-        return bytes > update.maxBytes() && bytes > before.sizeBytes()
+        return bytes > update.maxBytes() && bytes > existing.sizeBytes()
                 ? new Change.SiblingsTooLarge(update.maxBytes())
                 : null;
     }
 
     @Override
     public long sizeBytes() {
-        long bytes = read.heapBytes();
+        long bytes = readSiblings.heapBytes();
         for (MapEntry entry : update.added()) {
             bytes += entry.field().length() + entry.text().length();
         }
@@ -180,7 +193,7 @@ public record MapWrite(
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return update.added().isEmpty();
     }
 }

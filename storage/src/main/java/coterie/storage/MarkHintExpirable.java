@@ -9,19 +9,19 @@ package coterie.storage;
 public record MarkHintExpirable(ExpectedVersion expected) implements Update {
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        return held instanceof RecordLookup.Found found && expected.is(found.record())
-                ? new Change.Keep(found.record())
-                : Change.Differs.DIFFERS;
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        return current instanceof RecordLookup.Found found && expected.matches(found.record())
+                ? new Change.Unchanged(found.record())
+                : Change.VersionMismatch.VERSION_MISMATCH;
     }
 
     @Override
-    public boolean countedAfter(boolean before) {
+    public boolean countsTowardsQuorum(boolean wasCounted) {
         return false;
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return true;
     }
 }

@@ -9,38 +9,41 @@ import org.jspecify.annotations.Nullable;
  * it, because it combines only writes that were already accepted.
  *
  * @param record the other replica's record
- * @param complete whether the record includes everything that every other primary has, which makes
- *     the local record verified again
+ * @param coversAllPrimaries whether the record includes everything that every other primary has,
+ *     which makes the local record verified again
  */
-public record Merge(SharedRecord record, boolean complete) implements Update {
+public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) implements Update {
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
+    public Change apply(RecordLookup current, DotSource dotSource) {
         Siblings siblings = record.siblings();
-        int copies = record.copies();
-        if (siblings.context().greatestCounterOf(dots.incarnation()) > dots.last()) {
-            dots.renew();
+        int replicaCount = record.replicaCount();
+        if (siblings.context().greatestCounterOf(dotSource.incarnation())
+                > dotSource.lastCounter()) {
+            dotSource.renewIncarnation();
         }
-        if (held instanceof RecordLookup.Missing && siblings.context().isEmpty()) {
-            return new Change.Keep(new StoredRecord(Siblings.NONE, copies, null, true));
+        if (current instanceof RecordLookup.Missing && siblings.context().isEmpty()) {
+            return new Change.Unchanged(new StoredRecord(Siblings.NONE, replicaCount, null, true));
         }
-        Siblings merged = held.siblings().merge(siblings);
+        Siblings merged = current.siblings().merge(siblings);
         // A damaged record is made again first. "Complete" was said of what stood here before the
         // damage.
-        boolean verified = held.verified() || (complete && held instanceof RecordLookup.Found);
+        boolean verified =
+                current.verified() || (coversAllPrimaries && current instanceof RecordLookup.Found);
         @Nullable Actor actor = null;
-        int most = copies;
-        if (held instanceof RecordLookup.Found found) {
-            StoredRecord here = found.record();
-            most = Math.max(copies, here.copies());
-            if (most == here.copies()
-                    && verified == here.verified()
-                    && merged.equals(here.siblings())) {
-                return new Change.Keep(here);
+        int maxReplicaCount = replicaCount;
+        if (current instanceof RecordLookup.Found found) {
+            StoredRecord localRecord = found.record();
+            maxReplicaCount = Math.max(replicaCount, localRecord.replicaCount());
+            if (maxReplicaCount == localRecord.replicaCount()
+                    && verified == localRecord.verified()
+                    && merged.equals(localRecord.siblings())) {
+                return new Change.Unchanged(localRecord);
             }
-            actor = here.actor();
+            actor = localRecord.actor();
         }
-        return new Change.Store(new StoredRecord(merged, most, actor, verified), merged.context());
+        return new Change.Store(
+                new StoredRecord(merged, maxReplicaCount, actor, verified), merged.context());
     }
 
     @Override
@@ -49,7 +52,7 @@ public record Merge(SharedRecord record, boolean complete) implements Update {
     }
 
     @Override
-    public boolean mayUseReserve() {
-        return record.isOfDeletesAlone();
+    public boolean canUseReservedSpace() {
+        return record.hasOnlyDeletes();
     }
 }

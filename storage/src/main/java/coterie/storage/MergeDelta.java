@@ -4,26 +4,27 @@ import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 
 /**
- * A {@link Merge} of a record whose older values are omitted. Its result is {@link Change.Differs}
- * if this replica lacks one of them.
+ * A {@link Merge} of a record whose older values are omitted. Its result is {@link
+ * Change.VersionMismatch} if this replica lacks one of them.
  */
-public record MergeDelta(SiblingsDelta delta, int copies) implements Update {
+public record MergeDelta(SiblingsDelta delta, int replicaCount) implements Update {
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        Siblings whole = delta.complete(held.siblings());
-        return whole == null
-                ? Change.Differs.DIFFERS
-                : new Merge(new SharedRecord(whole, copies), false).apply(held, dots);
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        Siblings fullSiblings = delta.fillInOmittedValues(current.siblings());
+        return fullSiblings == null
+                ? Change.VersionMismatch.VERSION_MISMATCH
+                : new Merge(new ReplicatedRecord(fullSiblings, replicaCount), false)
+                        .apply(current, dotSource);
     }
 
     @Override
     public long sizeBytes() {
-        return delta.outline().heapBytes();
+        return delta.partialSiblings().heapBytes();
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return false;
     }
 }

@@ -20,7 +20,7 @@ public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
         /** The peer may lack something for which this shard kept no hint, or lost it. */
         MISSED_HINT,
         /** This shard may have forgotten something that the peer holds. */
-        EMPTY_START
+        POSSIBLE_DATA_LOSS
     }
 
     private static final Comparator<PendingRepair> ORDER =

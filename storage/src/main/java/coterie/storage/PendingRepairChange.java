@@ -6,7 +6,7 @@ import java.util.List;
 public sealed interface PendingRepairChange {
 
     /** Marks a repair as pending from this commit on. */
-    record Note(PendingRepair owed) implements PendingRepairChange {}
+    record MarkPending(PendingRepair pendingRepair) implements PendingRepairChange {}
 
     /**
      * Clears a pending repair after a comparison of the shard as of a given commit. The repair
@@ -14,17 +14,18 @@ public sealed interface PendingRepairChange {
      *
      * @param asOfCommit the number of that commit
      */
-    record Settle(PendingRepair owed, long asOfCommit) implements PendingRepairChange {}
+    record MarkRepaired(PendingRepair pendingRepair, long asOfCommit)
+            implements PendingRepairChange {}
 
     /**
      * Records the repairs that an empty start requires, and clears the shard's started-empty flag.
      * Both happen in one commit, so that a crash cannot separate them.
      */
-    record AcknowledgeStart(List<PendingRepair> owed) implements PendingRepairChange {}
+    record AcknowledgeDataLoss(List<PendingRepair> pendingRepairs) implements PendingRepairChange {}
 
     /**
      * Records that the shard has lost data, because peers remember a later state of it. The shard
      * takes a new incarnation, and counts as started empty until that is acknowledged.
      */
-    record Forgot() implements PendingRepairChange {}
+    record RecordRollback() implements PendingRepairChange {}
 }

@@ -6,21 +6,21 @@ import coterie.storage.version.Siblings;
 /**
  * An update that purges a tombstone record, or prunes a record's context. It removes a replica's
  * record if the record still has the expected version and contains only tombstones. Alternatively,
- * it removes the given context entries that are still idle ({@link Siblings#idle}).
+ * it removes the given context entries that are still idle ({@link Siblings#prunableEntries}).
  *
  * <p>A record that is later recreated has no birth yet, so its next dot starts a new actor. The
  * caller must prove that nothing can bring the purged data back.
  *
  * @param expected the version that all primaries agreed to purge; any version when pruning
- * @param idle the entries to prune from the context, or empty to purge the whole record
+ * @param prunableEntries the entries to prune from the context, or empty to purge the whole record
  */
-public record Purge(ExpectedVersion expected, CausalContext idle) implements Update {
+public record Purge(ExpectedVersion expected, CausalContext prunableEntries) implements Update {
 
     /**
      * The most idle entries that contexts keep permanently. Each crash of a replica may leave one,
      * and a few cost less than the work to forget them.
      */
-    public static final int KEPT_IDLE = 16;
+    public static final int MAX_RETAINED_PRUNABLE_ENTRIES = 16;
 
     /** One that removes a record of tombstones. */
     public Purge(ExpectedVersion expected) {
@@ -28,39 +28,42 @@ public record Purge(ExpectedVersion expected, CausalContext idle) implements Upd
     }
 
     /** Whether it shortens a context, and the record stays. */
-    public boolean isOfContext() {
-        return !idle.isEmpty();
+    public boolean isContextPruning() {
+        return !prunableEntries.isEmpty();
     }
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        return switch (held) {
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        return switch (current) {
             case RecordLookup.Missing _ -> Change.Remove.REMOVE;
-            case RecordLookup.Damaged _ -> Change.Differs.DIFFERS;
-            case RecordLookup.Found(StoredRecord record) when isOfContext() -> shorten(record);
+            case RecordLookup.Corrupt _ -> Change.VersionMismatch.VERSION_MISMATCH;
+            case RecordLookup.Found(StoredRecord record) when isContextPruning() ->
+                    pruneContext(record);
             case RecordLookup.Found(StoredRecord record) ->
-                    mayGo(record) ? Change.Remove.REMOVE : Change.Differs.DIFFERS;
+                    canPurge(record)
+                            ? Change.Remove.REMOVE
+                            : Change.VersionMismatch.VERSION_MISMATCH;
         };
     }
 
-    private boolean mayGo(StoredRecord record) {
-        return record.verified() && holdsTombstonesAlone(record) && expected.is(record);
+    private boolean canPurge(StoredRecord record) {
+        return record.verified() && hasOnlyTombstones(record) && expected.matches(record);
     }
 
-    private Change shorten(StoredRecord record) {
-        Siblings shorter = record.siblings().forget(idle);
+    private Change pruneContext(StoredRecord record) {
+        Siblings pruned = record.siblings().withPrunedContext(prunableEntries);
         if (!record.verified()) {
-            return Change.Differs.DIFFERS;
+            return Change.VersionMismatch.VERSION_MISMATCH;
         }
-        return shorter.equals(record.siblings())
-                ? new Change.Keep(record)
+        return pruned.equals(record.siblings())
+                ? new Change.Unchanged(record)
                 : new Change.Store(
-                        new StoredRecord(shorter, record.copies(), record.actor(), true),
-                        shorter.context());
+                        new StoredRecord(pruned, record.replicaCount(), record.actor(), true),
+                        pruned.context());
     }
 
     /** Whether a record is one of nothing but tombstones, of one at least. */
-    public static boolean holdsTombstonesAlone(StoredRecord record) {
+    public static boolean hasOnlyTombstones(StoredRecord record) {
         Siblings siblings = record.siblings();
         return siblings.isAbsent() && !siblings.values().isEmpty();
     }
@@ -68,16 +71,17 @@ public record Purge(ExpectedVersion expected, CausalContext idle) implements Upd
     /**
      * Whether something of the record is to be forgotten one day.
      *
-     * @param keptIdle the most idle entries that its context keeps permanently
+     * @param maxPrunableEntries the most idle entries that its context keeps permanently
      */
-    public static boolean awaits(StoredRecord record, int keptIdle) {
+    public static boolean isCandidate(StoredRecord record, int maxPrunableEntries) {
         Siblings siblings = record.siblings();
-        return holdsTombstonesAlone(record)
-                || (siblings.context().size() > keptIdle && siblings.idle().size() > keptIdle);
+        return hasOnlyTombstones(record)
+                || (siblings.context().size() > maxPrunableEntries
+                        && siblings.prunableEntries().size() > maxPrunableEntries);
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return true;
     }
 }

@@ -22,6 +22,6 @@ public sealed interface RangeScan<P> extends TableScan<P> {
             implements RangeScan<Page<Scan.Entry, Key>> {}
 
     /** Reads listed, synced cells. The partition's own cell is no newer than any of them. */
-    record OfCells(KeyRange keys, int maxRows, long maxBytes)
-            implements RangeScan<CellListing.Result> {}
+    record OfRegisters(KeyRange keys, int maxRows, long maxBytes)
+            implements RangeScan<RegisterListing.Result> {}
 }

@@ -43,8 +43,8 @@ public sealed interface RecordLookup {
     }
 
     /** A record that failed its checksum. It counts as missing, but not as "never written". */
-    enum Damaged implements RecordLookup {
-        DAMAGED;
+    enum Corrupt implements RecordLookup {
+        CORRUPT;
 
         @Override
         public Siblings siblings() {

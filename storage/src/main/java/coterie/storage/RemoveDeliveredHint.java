@@ -10,17 +10,17 @@ package coterie.storage;
 public record RemoveDeliveredHint(ExpectedVersion expected) implements Update {
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        return switch (held) {
-            case RecordLookup.Found found when !expected.is(found.record()) ->
-                    Change.Differs.DIFFERS;
-            case RecordLookup.Found _, RecordLookup.Missing _, RecordLookup.Damaged _ ->
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        return switch (current) {
+            case RecordLookup.Found found when !expected.matches(found.record()) ->
+                    Change.VersionMismatch.VERSION_MISMATCH;
+            case RecordLookup.Found _, RecordLookup.Missing _, RecordLookup.Corrupt _ ->
                     Change.Remove.REMOVE;
         };
     }
 
     @Override
-    public boolean mayUseReserve() {
+    public boolean canUseReservedSpace() {
         return true;
     }
 }

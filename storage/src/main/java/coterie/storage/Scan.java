@@ -25,7 +25,7 @@ public record Scan(
 
     /** The order in which a partition's records stand: by key hash, then by bucket and key. */
     public static final Comparator<Key> ORDER =
-            ((Comparator<Key>) (one, other) -> Long.compareUnsigned(one.hash(), other.hash()))
+            ((Comparator<Key>) (first, second) -> Long.compareUnsigned(first.hash(), second.hash()))
                     .thenComparing(Comparator.naturalOrder());
 
     /** A step through all of the partition. */
@@ -34,7 +34,7 @@ public record Scan(
     }
 
     /** Whether a key's record belongs to the range. */
-    public boolean takes(Key key) {
+    public boolean includes(Key key) {
         return range == null || range.contains(key.hash());
     }
 
@@ -42,7 +42,7 @@ public record Scan(
      * One record of the partition.
      *
      * @param key the key
-     * @param held the record, {@link RecordLookup.Damaged} where it failed its checksum
+     * @param lookup the record, {@link RecordLookup.Corrupt} where it failed its checksum
      */
-    public record Entry(Key key, RecordLookup held) {}
+    public record Entry(Key key, RecordLookup lookup) {}
 }

@@ -13,20 +13,20 @@ public sealed interface Slot {
     Key key();
 
     /** Whether an update can be meant for it. */
-    boolean takes(Update update);
+    boolean accepts(Update update);
 
     /** This node's own replica of the key. */
-    record Own(Key key) implements Slot {
+    record LocalReplica(Key key) implements Slot {
         @Override
-        public boolean takes(Update update) {
+        public boolean accepts(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
                         MapWrite _,
-                        Fold _,
+                        FoldCounters _,
                         Merge _,
                         MergeDelta _,
                         Purge _,
-                        FreeExpired _,
+                        ExpireValues _,
                         DropRecord _ ->
                         true;
                 case StoreHint _,
@@ -47,7 +47,7 @@ public sealed interface Slot {
      */
     record Hint(NodeId target, Key key) implements Slot {
         @Override
-        public boolean takes(Update update) {
+        public boolean accepts(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
                         StoreHint _,
@@ -58,11 +58,11 @@ public sealed interface Slot {
                         DiscardCorruptHint _ ->
                         true;
                 case MapWrite _,
-                        Fold _,
+                        FoldCounters _,
                         Merge _,
                         MergeDelta _,
                         Purge _,
-                        FreeExpired _,
+                        ExpireValues _,
                         DropRecord _ ->
                         false;
             };

@@ -33,10 +33,10 @@ public interface StorageEngine {
      * The number of the last durable commit. It grows across restarts and crashes, and falls only
      * if the shard's files are lost or restored from a copy. From any thread.
      */
-    long position();
+    long lastCommitNumber();
 
-    /** The {@link #position} that was found on disk when the shard was opened. */
-    long recoveredPosition();
+    /** The {@link #lastCommitNumber} that was found on disk when the shard was opened. */
+    long recoveredCommitNumber();
 
     /**
      * Lets the shard go on under the incarnation with which it was shut down: nobody remembers a
@@ -62,7 +62,7 @@ public interface StorageEngine {
 
     /** Queues an update of this node's own record of the key. */
     default void update(Key key, Update update, UpdateListener listener) {
-        update(new Slot.Own(key), update, listener);
+        update(new Slot.LocalReplica(key), update, listener);
     }
 
     /** Queues an update of one slot. */
@@ -81,61 +81,62 @@ public interface StorageEngine {
      * Rejects the newest queued commit of the key that is no longer wanted, without waiting for the
      * writer. Does nothing if the writer has already taken it.
      */
-    void dropUnwanted(Key key);
+    void dropAbandonedUpdate(Key key);
 
     /** Reads the next page of a table. */
     <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener);
 
     /** False only if the expiry index is empty, so that it need not be scanned. */
-    boolean hasExpiries();
+    boolean mayHaveExpiringValues();
 
     /** Queues a step. Its result is whether no further step is needed. */
-    void index(IndexStep step, CellListener<Boolean> listener);
+    void buildChangeIndex(ChangeIndexStep step, RegisterUpdateListener<Boolean> listener);
 
     /** The buckets that have had a change index since the shard was opened. */
     SortedSet<String> indexedBuckets();
 
     /** Sets the only listener for changes, or removes it. */
-    void listen(@Nullable ChangeListener listener);
+    void setChangeListener(@Nullable ChangeListener listener);
 
     /**
      * The durable hints of each target that has any, sorted by target; kept in memory. From any
      * thread.
      */
-    List<HintCount> hintCounts();
+    List<HintBacklog> hintBacklogs();
 
     /**
      * What is owed, as far as it is durable: sorted, each with the number of the shard's commit
      * that noted it last; kept in memory. From any thread.
      */
-    SortedMap<PendingRepair, Long> owed();
+    SortedMap<PendingRepair, Long> pendingRepairs();
 
     /**
      * Notes or settles what is owed, past all bounds of the queue.
      *
-     * @param durable called once it is durable, whether or not it changed anything; never if the
+     * @param onDurable called once it is durable, whether or not it changed anything; never if the
      *     commit failed, after which it is to be asked again
      */
-    void change(PendingRepairChange change, Runnable durable);
+    void updatePendingRepairs(PendingRepairChange change, Runnable onDurable);
 
     /**
      * Queues an update of the cells of a partition. Whatever the engine's durability, nobody hears
      * of it, nor reads what it changed, before that is synced.
      */
-    <A> void change(PartitionId partition, CellUpdate<A> update, CellListener<A> listener);
+    <A> void updateRegisters(
+            PartitionId partition, RegisterRowUpdate<A> update, RegisterUpdateListener<A> listener);
 
     /**
      * Reads the cell under a key and that of the key's partition, of one moment and as far as they
      * are synced.
      */
-    void readCells(Key key, CellReader listener);
+    void readRegister(Key key, RegisterReadListener listener);
 
     /**
      * Whether the shard may have forgotten all that it ever held: it was made by this start of the
-     * process, or its metadata were damaged, and no {@link PendingRepairChange.AcknowledgeStart}
+     * process, or its metadata were damaged, and no {@link PendingRepairChange.AcknowledgeDataLoss}
      * has become durable since.
      */
-    boolean startedEmpty();
+    boolean mayHaveLostData();
 
     /**
      * A node of a partition's Merkle trees as the last commit left it, never what is not yet
@@ -147,7 +148,7 @@ public interface StorageEngine {
      *
      * @throws IllegalArgumentException if there is no such node
      */
-    void tree(TreeQuery query, Consumer<@Nullable TreeView> listener);
+    void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener);
 
     /**
      * Makes one bounded step of computing leaves again from what is stored, between two commits.
@@ -155,7 +156,7 @@ public interface StorageEngine {
      *
      * @throws IllegalArgumentException if there is no such partition or leaf
      */
-    void rehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener);
+    void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener);
 
     /** Counts and sizes as they are now; cheap enough to ask every second. */
     StorageStatistics statistics();
@@ -164,5 +165,5 @@ public interface StorageEngine {
      * Takes no more updates, completes those queued, marks the directory as cleanly shut down and
      * closes. The listener is called once all of that is durable.
      */
-    void close(Runnable closed);
+    void close(Runnable onClosed);
 }

@@ -10,12 +10,12 @@ package coterie.storage;
  * @param reads reads served
  * @param updates updates made durable
  * @param commits transactions committed
- * @param damagedRecords records found with a wrong checksum
+ * @param corruptRecords records found with a wrong checksum
  * @param divergedUpdates merges rejected because they contradicted the stored record, which
  *     indicates corruption that must be investigated
  * @param queuedUpdates updates currently queued for the writer
  * @param hints hints stored for other nodes
- * @param hintBytes the sum of their {@link Hint#weightBytes}
+ * @param hintBytes the sum of their {@link Hint#accountedBytes}
  * @param full whether writes are rejected because the disk or the map is full
  * @param stopped whether the shard has stopped serving because its disk failed
  */
@@ -27,7 +27,7 @@ public record StorageStatistics(
         long reads,
         long updates,
         long commits,
-        long damagedRecords,
+        long corruptRecords,
         long divergedUpdates,
         int queuedUpdates,
         long hints,

@@ -4,23 +4,23 @@ package coterie.storage;
  * An update that stores a hint for another node, merging it with any existing hint for the key.
  *
  * <p>If the target's size limit is exceeded, a hint that counts towards W is rejected with {@link
- * UpdateOutcome.Cause#FULL}. Any other hint is dropped with {@link Change.Dropped}, and the same
- * transaction records a pending repair ({@link PendingRepair}).
+ * UpdateOutcome.Cause#FULL}. Any other hint is dropped with {@link Change.HintDropped}, and the
+ * same transaction records a pending repair ({@link PendingRepair}).
  *
  * @param record the record to store
- * @param counted whether the acknowledgement counts towards a write's W
+ * @param isQuorumHint whether the acknowledgement counts towards a write's W
  */
-public record StoreHint(SharedRecord record, boolean counted) implements Update {
+public record StoreHint(ReplicatedRecord record, boolean isQuorumHint) implements Update {
 
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        return new Merge(record, false).apply(held, dots);
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        return new Merge(record, false).apply(current, dotSource);
     }
 
     /** What has counted once stays counted. */
     @Override
-    public boolean countedAfter(boolean before) {
-        return before || counted;
+    public boolean countsTowardsQuorum(boolean wasCounted) {
+        return wasCounted || isQuorumHint;
     }
 
     @Override
@@ -29,7 +29,7 @@ public record StoreHint(SharedRecord record, boolean counted) implements Update 
     }
 
     @Override
-    public boolean mayUseReserve() {
-        return record.isOfDeletesAlone();
+    public boolean canUseReservedSpace() {
+        return record.hasOnlyDeletes();
     }
 }

@@ -11,14 +11,16 @@ import org.jspecify.annotations.Nullable;
 public record StoreWriteAsHint(Update write) implements Update {
 
     @Override
-    public Update after(@Nullable StoredRecord written) {
-        return written == null ? this : new StoreHint(written.shared(), false);
+    public Update resolve(@Nullable StoredRecord precedingRecord) {
+        return precedingRecord == null
+                ? this
+                : new StoreHint(precedingRecord.toReplicated(), false);
     }
 
     /** Nothing was written that could be kept. */
     @Override
-    public Change apply(RecordLookup held, DotSource dots) {
-        return Change.Differs.DIFFERS;
+    public Change apply(RecordLookup current, DotSource dotSource) {
+        return Change.VersionMismatch.VERSION_MISMATCH;
     }
 
     @Override
@@ -27,7 +29,7 @@ public record StoreWriteAsHint(Update write) implements Update {
     }
 
     @Override
-    public boolean mayUseReserve() {
-        return write.mayUseReserve();
+    public boolean canUseReservedSpace() {
+        return write.canUseReservedSpace();
     }
 }

@@ -8,14 +8,14 @@ package coterie.storage;
  */
 public sealed interface TableScan<P>
         permits Scan,
-                CellScan,
-                CellLookup,
+                RegisterRowScan,
+                RegisterLookup,
                 TombstoneScan,
                 FoldScan,
                 ExpiryScan,
                 HintScan,
                 Listing,
-                CellListing,
+                RegisterListing,
                 RangeScan,
                 ChangeScan,
                 StampScan {}

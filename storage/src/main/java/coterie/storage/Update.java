@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Update
         permits CoordinatedWrite,
                 MapWrite,
-                Fold,
+                FoldCounters,
                 Merge,
                 MergeDelta,
                 Purge,
-                FreeExpired,
+                ExpireValues,
                 DropRecord,
                 StoreHint,
                 StoreWriteAsHint,
@@ -28,27 +28,27 @@ public sealed interface Update
     /**
      * What this comes to in a commit in which a write stands before it.
      *
-     * @param written what the last such write stores, or null if there is none
+     * @param precedingRecord what the last such write stores, or null if there is none
      */
-    default Update after(@Nullable StoredRecord written) {
+    default Update resolve(@Nullable StoredRecord precedingRecord) {
         return this;
     }
 
     /**
      * What is to be stored.
      *
-     * @param held what the replica holds now
-     * @param dots where a fresh dot comes from
+     * @param current what the replica holds now
+     * @param dotSource where a fresh dot comes from
      */
-    Change apply(RecordLookup held, DotSource dots);
+    Change apply(RecordLookup current, DotSource dotSource);
 
     /**
      * On a hint: whether it counts towards a write's W afterwards.
      *
-     * @param before whether it did before; false if there was none
+     * @param wasCounted whether it did before; false if there was none
      */
-    default boolean countedAfter(boolean before) {
-        return before;
+    default boolean countsTowardsQuorum(boolean wasCounted) {
+        return wasCounted;
     }
 
     /** The bytes of the values that it brings. */
@@ -57,5 +57,5 @@ public sealed interface Update
     }
 
     /** Whether it may draw on the space that is reserved for deletes when the disk is full. */
-    boolean mayUseReserve();
+    boolean canUseReservedSpace();
 }

@@ -10,7 +10,7 @@ public interface UpdateListener {
      * Whether anybody still waits: an update whose request has timed out before its turn is dropped
      * unapplied. Unlike the others it is called by the writer, on whatever thread that has.
      */
-    default boolean isStillWanted() {
+    default boolean isCallerWaiting() {
         return true;
     }
 
@@ -20,13 +20,13 @@ public interface UpdateListener {
      * does fail, the shard takes a new incarnation, so that the dot is never issued again. Called
      * at most once, and only before {@link UpdateOutcome.Durable} or {@link UpdateOutcome.Failed}.
      */
-    default void merged(Change change) {}
+    default void onApplied(Change change) {}
 
-    /** False if {@link #merged} may be left out, which can spare the mailbox a wake-up. */
-    default boolean needsMerged() {
+    /** False if {@link #onApplied} may be left out, which can spare the mailbox a wake-up. */
+    default boolean needsOnApplied() {
         return true;
     }
 
     /** The last call, made exactly once while the process lives. */
-    void completed(UpdateOutcome outcome);
+    void onCompleted(UpdateOutcome outcome);
 }

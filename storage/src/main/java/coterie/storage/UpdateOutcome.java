@@ -7,14 +7,14 @@ public sealed interface UpdateOutcome {
     record Durable(Change change) implements UpdateOutcome {}
 
     /** The update's own rules rejected the write. Nothing changed. */
-    record Refused(Change.WriteRejection reason) implements UpdateOutcome {}
+    record InvalidWrite(Change.WriteRejection reason) implements UpdateOutcome {}
 
     /** The engine did not accept the update. Nothing changed. */
     record Rejected(Cause cause) implements UpdateOutcome {}
 
     /**
-     * The commit failed after {@link UpdateListener#merged} had exposed the record. The record may
-     * exist on other nodes, or on this node after a restart.
+     * The commit failed after {@link UpdateListener#onApplied} had exposed the record. The record
+     * may exist on other nodes, or on this node after a restart.
      */
     record Failed(String detail) implements UpdateOutcome {}
 

@@ -5,9 +5,9 @@
  * <p>Reading order: {@link coterie.storage.version.Siblings}, {@link
  * coterie.storage.CoordinatedWrite}, {@link coterie.storage.Merge}, {@link coterie.storage.Slot},
  * {@link coterie.storage.StoreHint}, {@link coterie.storage.PendingRepair}, {@link
- * coterie.storage.CellUpdate}, {@link coterie.storage.StorageEngine}. This package is independent
- * of LMDB, files, threads and other nodes. The engine is in {@code core}, and its disk and threads
- * are in {@code lmdb}.
+ * coterie.storage.RegisterRowUpdate}, {@link coterie.storage.StorageEngine}. This package is
+ * independent of LMDB, files, threads and other nodes. The engine is in {@code core}, and its disk
+ * and threads are in {@code lmdb}.
  */
 @NullMarked
 package coterie.storage;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.ReplicaModel.Known;
+import coterie.storage.ReplicaModel.ModelContext;
 import coterie.storage.ReplicaModel.State;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
@@ -30,7 +30,7 @@ class CausalityTest {
     private static final int STEPS = 60;
 
     @Test
-    void everyReplicaHoldsWhatAModelOfWholeHistoriesHolds() {
+    void replicasMatchTheReferenceModelAfterEveryStep() {
         Property.forAll(
                 HISTORIES,
                 Gen.longs(),
@@ -44,7 +44,7 @@ class CausalityTest {
     }
 
     @Test
-    void noValueVanishesButUnderAContextThatCoversItAndNoneIsInvented() {
+    void valuesAreNeverInventedAndDisappearOnlyWhenSuperseded() {
         Property.forAll(
                 HISTORIES,
                 Gen.longs(),
@@ -55,9 +55,9 @@ class CausalityTest {
                         Siblings siblings = replica.state().siblings();
                         assertThat(history.written).containsAll(siblings.values());
                         Set<Dot> dots = dots(siblings);
-                        for (Dot known : replica.state().history()) {
-                            assertThat(dots.contains(known) || history.superseded.contains(known))
-                                    .as("%s is held or was superseded", known)
+                        for (Dot dot : replica.state().seenDots()) {
+                            assertThat(dots.contains(dot) || history.superseded.contains(dot))
+                                    .as("%s is held or was superseded", dot)
                                     .isTrue();
                         }
                     }
@@ -65,7 +65,7 @@ class CausalityTest {
     }
 
     @Test
-    void replicasThatHaveAllHeardOfEachOtherAreEqualByteForByte() {
+    void replicasAreByteIdenticalAfterMergingWithEachOther() {
         Property.forAll(
                 HISTORIES,
                 Gen.longs(),
@@ -73,8 +73,8 @@ class CausalityTest {
                     History history = new History(seed);
                     history.run();
                     for (int round = 0; round < 2; round++) {
-                        for (ReplicaModel one : history.replicas) {
-                            history.replicas.forEach(other -> one.merge(other.state()));
+                        for (ReplicaModel receiver : history.replicas) {
+                            history.replicas.forEach(sender -> receiver.merge(sender.state()));
                         }
                     }
                     history.check();
@@ -127,11 +127,12 @@ class CausalityTest {
 
         private final SplittableRandom random;
         private final List<ReplicaModel> replicas = new ArrayList<>();
-        private final List<Known> clients = new ArrayList<>(List.of(Known.NOTHING));
+        private final List<ModelContext> clientContexts =
+                new ArrayList<>(List.of(ModelContext.EMPTY));
         private final List<State> messages = new ArrayList<>(List.of(State.NEW));
         private final Set<Dot> superseded = new TreeSet<>();
         private final Set<Sibling> written = new TreeSet<>(Comparator.comparing(Sibling::dot));
-        private int values;
+        private int valueCounter;
 
         History(long seed) {
             random = new SplittableRandom(seed);
@@ -155,14 +156,16 @@ class CausalityTest {
             ReplicaModel replica = oneOf(replicas);
             switch (random.nextInt(20)) {
                 case 0, 1, 2, 3, 4 ->
-                        clients.add(replica.write(oneOf(clients), value(), superseded, written));
-                case 5, 6, 7 -> clients.add(replica.write(null, value(), superseded, written));
-                case 8, 9, 10 -> clients.add(replica.state().known());
+                        clientContexts.add(
+                                replica.write(oneOf(clientContexts), value(), superseded, written));
+                case 5, 6, 7 ->
+                        clientContexts.add(replica.write(null, value(), superseded, written));
+                case 8, 9, 10 -> clientContexts.add(replica.state().context());
                 case 11, 12, 13 -> replica.merge(oneOf(messages));
                 case 14 -> replica.merge(oneOf(replicas).state());
                 case 15, 16 -> replica.sync();
                 case 17 -> replica.crash();
-                case 18 -> replica.damage();
+                case 18 -> replica.corruptRecord();
                 default -> {}
             }
             messages.add(replica.state());
@@ -172,22 +175,23 @@ class CausalityTest {
             return random.nextInt(4) == 0
                     ? Tombstone.TOMBSTONE
                     : new Content(
-                            "text/plain", new byte[] {(byte) (values >>> 8), (byte) values++});
+                            "text/plain",
+                            new byte[] {(byte) (valueCounter >>> 8), (byte) valueCounter++});
         }
 
         /** A context covers exactly what the model says. */
         void check() {
             for (ReplicaModel replica : replicas) {
                 State state = replica.state();
-                assertThat(dots(state.siblings())).isEqualTo(state.present());
+                assertThat(dots(state.siblings())).isEqualTo(state.siblingDots());
                 for (Sibling sibling : written) {
                     Dot dot = sibling.dot();
                     assertThat(state.siblings().context().covers(dot))
                             .as("%s covers %s", state.siblings(), dot)
-                            .isEqualTo(state.history().contains(dot));
+                            .isEqualTo(state.seenDots().contains(dot));
                 }
             }
-            Known client = clients.getLast();
+            ModelContext client = clientContexts.getLast();
             for (Sibling sibling : written) {
                 assertThat(client.context().covers(sibling.dot()))
                         .as("client %s, %s", client, sibling.dot())

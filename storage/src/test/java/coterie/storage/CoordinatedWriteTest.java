@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 
 class CoordinatedWriteTest {
 
-    private final CountingDots dots = new CountingDots(16);
-    private RecordLookup held = RecordLookup.Missing.MISSING;
+    private final SequentialDotSource dotSource = new SequentialDotSource(16);
+    private RecordLookup current = RecordLookup.Missing.MISSING;
 
-    private static final class CountingDots implements DotSource {
+    private static final class SequentialDotSource implements DotSource {
         private long last;
         private long incarnation = 1;
 
-        CountingDots(long last) {
+        SequentialDotSource(long last) {
             this.last = last;
         }
 
@@ -35,207 +35,212 @@ class CoordinatedWriteTest {
         }
 
         @Override
-        public long last() {
+        public long lastCounter() {
             return last;
         }
 
         @Override
-        public long next() {
+        public long nextCounter() {
             return ++last;
         }
 
         @Override
-        public void renew() {
+        public void renewIncarnation() {
             incarnation++;
         }
     }
 
-    private static Value bytes(int size) {
+    private static Value valueOfSize(int size) {
         return new Content("text/plain", new byte[size]);
     }
 
-    private Change apply(@Nullable CausalContext seen, Value value, SiblingLimits limits) {
-        Change change = new CoordinatedWrite(seen, value, 0, 3, limits).apply(held, dots);
+    private Change apply(@Nullable CausalContext context, Value value, SiblingLimits limits) {
+        Change change =
+                new CoordinatedWrite(context, value, 0, 3, limits).apply(current, dotSource);
         if (change instanceof Change.Store store) {
-            held = new RecordLookup.Found(store.record());
+            current = new RecordLookup.Found(store.record());
         }
         return change;
     }
 
     /** Stores the value and returns the client's next context. */
-    private CausalContext put(@Nullable CausalContext seen, Value value) {
-        Change change = apply(seen, value, LIMITS);
+    private CausalContext put(@Nullable CausalContext context, Value value) {
+        Change change = apply(context, value, LIMITS);
         assertThat(change).isInstanceOf(Change.Store.class);
-        return ((Change.Store) change).answer();
+        return ((Change.Store) change).clientContext();
     }
 
     @Test
-    void twoBlindWritesEndAsSiblingsAndTheSecondClientCannotEraseTheFirstOnesValueUnseen() {
-        CausalContext first = put(null, bytes(1));
-        CausalContext second = put(null, bytes(2));
-        assertThat(held.siblings().values()).hasSize(2);
-        assertThat(second.singles()).extracting(Dot::counter).containsExactly(18L);
+    void blindWritesBecomeSiblingsAndAClientReplacesOnlyItsOwnValue() {
+        CausalContext first = put(null, valueOfSize(1));
+        CausalContext second = put(null, valueOfSize(2));
+        assertThat(current.siblings().values()).hasSize(2);
+        assertThat(second.singleDots()).extracting(Dot::counter).containsExactly(18L);
         assertThat(second.covers(first)).isFalse();
 
-        put(second, bytes(3));
-        assertThat(held.siblings().values())
+        put(second, valueOfSize(3));
+        assertThat(current.siblings().values())
                 .extracting(Sibling::value)
-                .containsExactly(bytes(1), bytes(3));
+                .containsExactly(valueOfSize(1), valueOfSize(3));
     }
 
     @Test
-    void aClientThatHasSeenAllMayClaimAll() {
-        put(null, bytes(1));
-        put(null, bytes(2));
+    void writeThatReplacesAllSiblingsReturnsTheFullContext() {
+        put(null, valueOfSize(1));
+        put(null, valueOfSize(2));
 
-        CausalContext answer = put(held.siblings().context(), bytes(3));
-        assertThat(answer).isEqualTo(held.siblings().context());
-        assertThat(answer.singles()).isEmpty();
+        CausalContext returnedContext = put(current.siblings().context(), valueOfSize(3));
+        assertThat(returnedContext).isEqualTo(current.siblings().context());
+        assertThat(returnedContext.singleDots()).isEmpty();
     }
 
     @Test
-    void aWriteWithoutAContextCoversTombstonesWhereNothingElseIsHeld() {
-        put(null, bytes(1));
+    void writeWithoutContextReplacesTombstonesWhenNoValueIsLive() {
+        put(null, valueOfSize(1));
         put(null, Tombstone.TOMBSTONE);
-        assertThat(held.siblings().isAbsent()).isTrue();
+        assertThat(current.siblings().isAbsent()).isTrue();
 
-        put(null, bytes(2));
-        assertThat(held.siblings().values()).hasSize(1);
+        put(null, valueOfSize(2));
+        assertThat(current.siblings().values()).hasSize(1);
     }
 
     @Test
-    void aWriteWithoutAContextCoversNoTombstoneBesideALiveValue() {
-        CausalContext first = put(null, bytes(1));
-        put(null, bytes(2));
+    void writeWithoutContextKeepsTombstonesWhenAValueIsLive() {
+        CausalContext first = put(null, valueOfSize(1));
+        put(null, valueOfSize(2));
         put(first, Tombstone.TOMBSTONE);
-        assertThat(held.siblings().values()).hasSize(2);
+        assertThat(current.siblings().values()).hasSize(2);
 
-        put(null, bytes(3));
-        assertThat(held.siblings().values()).hasSize(3);
+        put(null, valueOfSize(3));
+        assertThat(current.siblings().values()).hasSize(3);
     }
 
     @Test
-    void anEmptyContextIsNotTheSameAsNone() {
-        put(null, bytes(1));
+    void deleteWithAnEmptyContextSupersedesNothing() {
+        put(null, valueOfSize(1));
         put(CausalContext.EMPTY, Tombstone.TOMBSTONE);
-        assertThat(held.siblings().values()).hasSize(2);
+        assertThat(current.siblings().values()).hasSize(2);
     }
 
     @Test
-    void theNextDotOfARecordIsOfItsFirstDotsActorUntilTheIncarnationChanges() {
-        put(null, bytes(1));
-        CausalContext all = put(held.siblings().context(), bytes(2));
-        assertThat(all.vector()).containsExactly(new Dot(new Actor(1, 17), 18));
+    void recordKeepsItsActorUntilTheIncarnationChanges() {
+        put(null, valueOfSize(1));
+        CausalContext fullContext = put(current.siblings().context(), valueOfSize(2));
+        assertThat(fullContext.vector()).containsExactly(new Dot(new Actor(1, 17), 18));
 
-        dots.renew();
-        assertThat(put(all, bytes(3)).vector())
+        dotSource.renewIncarnation();
+        assertThat(put(fullContext, valueOfSize(3)).vector())
                 .containsExactly(new Dot(new Actor(1, 17), 18), new Dot(new Actor(2, 19), 19));
     }
 
     @Test
-    void atTheLimitOfSiblingsOneMoreIsRejectedButOneThatResolvesIsNot() {
-        SiblingLimits three = new SiblingLimits(3, 1_000);
+    void siblingLimitRejectsANewSiblingButAllowsReplacements() {
+        SiblingLimits limitOfThree = new SiblingLimits(3, 1_000);
         CausalContext last = CausalContext.EMPTY;
         for (int i = 0; i < 3; i++) {
-            last = put(null, bytes(1));
+            last = put(null, valueOfSize(1));
         }
 
-        long before = dots.last();
-        assertThat(apply(null, bytes(1), three)).isEqualTo(new Change.TooManySiblings(3));
-        assertThat(dots.last()).isEqualTo(before);
-        assertThat(apply(last, bytes(1), three)).isInstanceOf(Change.Store.class);
-        assertThat(apply(held.siblings().context(), bytes(1), three))
+        long before = dotSource.lastCounter();
+        assertThat(apply(null, valueOfSize(1), limitOfThree))
+                .isEqualTo(new Change.TooManySiblings(3));
+        assertThat(dotSource.lastCounter()).isEqualTo(before);
+        assertThat(apply(last, valueOfSize(1), limitOfThree)).isInstanceOf(Change.Store.class);
+        assertThat(apply(current.siblings().context(), valueOfSize(1), limitOfThree))
                 .isInstanceOf(Change.Store.class);
     }
 
     @Test
-    void beyondTheLimitAWriteThatRaisesNothingIsAccepted() {
-        List<CausalContext> answers = new ArrayList<>();
+    void recordOverTheLimitsAcceptsWritesThatDoNotGrowIt() {
+        List<CausalContext> contexts = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            answers.add(put(null, bytes(100)));
+            contexts.add(put(null, valueOfSize(100)));
         }
-        SiblingLimits lowered = new SiblingLimits(2, 150);
+        SiblingLimits lowerLimits = new SiblingLimits(2, 150);
 
-        assertThat(apply(null, bytes(100), lowered)).isEqualTo(new Change.TooManySiblings(2));
-        assertThat(apply(answers.get(0), bytes(101), lowered))
+        assertThat(apply(null, valueOfSize(100), lowerLimits))
+                .isEqualTo(new Change.TooManySiblings(2));
+        assertThat(apply(contexts.get(0), valueOfSize(101), lowerLimits))
                 .isEqualTo(new Change.SiblingsTooLarge(150));
-        assertThat(apply(answers.get(0), bytes(100), lowered)).isInstanceOf(Change.Store.class);
-        assertThat(apply(held.siblings().context(), bytes(150), lowered))
+        assertThat(apply(contexts.get(0), valueOfSize(100), lowerLimits))
+                .isInstanceOf(Change.Store.class);
+        assertThat(apply(current.siblings().context(), valueOfSize(150), lowerLimits))
                 .isInstanceOf(Change.Store.class);
     }
 
     @Test
-    void theBytesOfAllSiblingsTogetherAreBounded() {
+    void totalSizeOfSiblingsIsLimited() {
         SiblingLimits limits = new SiblingLimits(100, 10);
-        assertThat(apply(null, bytes(6), limits)).isInstanceOf(Change.Store.class);
-        assertThat(apply(null, bytes(4), limits)).isInstanceOf(Change.Store.class);
-        assertThat(apply(null, bytes(1), limits)).isEqualTo(new Change.SiblingsTooLarge(10));
+        assertThat(apply(null, valueOfSize(6), limits)).isInstanceOf(Change.Store.class);
+        assertThat(apply(null, valueOfSize(4), limits)).isInstanceOf(Change.Store.class);
+        assertThat(apply(null, valueOfSize(1), limits)).isEqualTo(new Change.SiblingsTooLarge(10));
         assertThat(apply(CausalContext.EMPTY, Tombstone.TOMBSTONE, limits))
                 .isInstanceOf(Change.Store.class);
     }
 
     @Test
-    void aClientThatNeverReadsIsToldOfItsNewWriteUntilItsContextIsTooLong() {
-        put(null, bytes(1));
-        CausalContext seen = CausalContext.EMPTY;
-        for (int i = 0; i < CoordinatedWrite.MAX_ANSWERED_SINGLES; i++) {
-            CausalContext answer = put(seen, bytes(1));
-            assertThat(answer.covers(seen)).isTrue();
-            assertThat(answer.singles()).hasSize(i + 1);
-            seen = answer;
+    void returnedContextIncludesEachNewDotUntilItReachesTheSizeLimit() {
+        put(null, valueOfSize(1));
+        CausalContext context = CausalContext.EMPTY;
+        for (int i = 0; i < CoordinatedWrite.MAX_RESPONSE_SINGLE_DOTS; i++) {
+            CausalContext returnedContext = put(context, valueOfSize(1));
+            assertThat(returnedContext.covers(context)).isTrue();
+            assertThat(returnedContext.singleDots()).hasSize(i + 1);
+            context = returnedContext;
         }
-        assertThat(held.siblings().values()).hasSize(2);
+        assertThat(current.siblings().values()).hasSize(2);
 
-        assertThat(put(seen, bytes(1))).isEqualTo(seen);
-        assertThat(put(seen, bytes(1))).isEqualTo(seen);
-        assertThat(held.siblings().values()).hasSize(3);
+        assertThat(put(context, valueOfSize(1))).isEqualTo(context);
+        assertThat(put(context, valueOfSize(1))).isEqualTo(context);
+        assertThat(current.siblings().values()).hasSize(3);
     }
 
     @Test
     void aContextWithADotThatWasNotYetIssuedIsRejected() {
         Dot issued = new Dot(new Actor(1, 3), 16);
-        assertThat(apply(CausalContext.EMPTY.withVector(issued), bytes(1), LIMITS))
+        assertThat(apply(CausalContext.EMPTY.withAllUpTo(issued), valueOfSize(1), LIMITS))
                 .isInstanceOf(Change.Store.class);
-        Dot ahead = new Dot(new Actor(1, 3), 18);
-        assertThat(apply(CausalContext.EMPTY.withSingle(ahead), bytes(1), LIMITS))
-                .isEqualTo(new Change.UnknownDots(17));
+        Dot unissuedDot = new Dot(new Actor(1, 3), 18);
+        assertThat(apply(CausalContext.EMPTY.withSingleDot(unissuedDot), valueOfSize(1), LIMITS))
+                .isEqualTo(new Change.UnissuedDot(17));
     }
 
     @Test
-    void aMergeOfADotThatOneDoesNotRememberRenewsTheIncarnation() {
-        Dot forgotten = new Dot(new Actor(1, 17), 17);
-        Siblings theirs =
+    void mergingALocalDotThatTheShardLostRenewsTheIncarnation() {
+        Dot lostDot = new Dot(new Actor(1, 17), 17);
+        Siblings peerSiblings =
                 Siblings.of(
-                        CausalContext.EMPTY.withVector(forgotten),
-                        List.of(new Sibling(forgotten, 0, bytes(1))));
+                        CausalContext.EMPTY.withAllUpTo(lostDot),
+                        List.of(new Sibling(lostDot, 0, valueOfSize(1))));
 
-        new Merge(new SharedRecord(theirs, 3), false).apply(held, dots);
-        assertThat(dots.incarnation()).isEqualTo(2);
+        new Merge(new ReplicatedRecord(peerSiblings, 3), false).apply(current, dotSource);
+        assertThat(dotSource.incarnation()).isEqualTo(2);
     }
 
     @Test
     void aMergeKeepsTheRecordsActor() {
-        put(null, bytes(1));
-        Dot foreign = new Dot(new Actor(9, 5), 5);
-        Siblings theirs =
+        put(null, valueOfSize(1));
+        Dot peerDot = new Dot(new Actor(9, 5), 5);
+        Siblings peerSiblings =
                 Siblings.of(
-                        CausalContext.EMPTY.withVector(foreign),
-                        List.of(new Sibling(foreign, 0, bytes(2))));
+                        CausalContext.EMPTY.withAllUpTo(peerDot),
+                        List.of(new Sibling(peerDot, 0, valueOfSize(2))));
 
-        Change change = new Merge(new SharedRecord(theirs, 3), false).apply(held, dots);
+        Change change =
+                new Merge(new ReplicatedRecord(peerSiblings, 3), false).apply(current, dotSource);
         assertThat(change).isInstanceOf(Change.Store.class);
         assertThat(((Change.Store) change).record().actor()).isEqualTo(new Actor(1, 17));
     }
 
     @Test
-    void aMergeOfNothingIntoNothingWritesNothing() {
+    void emptyMergeSkipsAMissingRecordButRewritesACorruptOne() {
         assertThat(
-                        new Merge(new SharedRecord(Siblings.NONE, 3), true)
-                                .apply(RecordLookup.Missing.MISSING, dots))
-                .isInstanceOf(Change.Keep.class);
+                        new Merge(new ReplicatedRecord(Siblings.NONE, 3), true)
+                                .apply(RecordLookup.Missing.MISSING, dotSource))
+                .isInstanceOf(Change.Unchanged.class);
         assertThat(
-                        new Merge(new SharedRecord(Siblings.NONE, 3), true)
-                                .apply(RecordLookup.Damaged.DAMAGED, dots))
+                        new Merge(new ReplicatedRecord(Siblings.NONE, 3), true)
+                                .apply(RecordLookup.Corrupt.CORRUPT, dotSource))
                 .isInstanceOf(Change.Store.class);
     }
 }

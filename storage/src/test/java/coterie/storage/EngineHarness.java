@@ -25,7 +25,7 @@ public interface EngineHarness extends AutoCloseable {
     record Bounds(int queuedUpdates, long capacityBytes, long hintBytes) {
 
         /** For tests that never come near them. */
-        public static final Bounds WIDE = new Bounds(4_096, 64L << 20, 16L << 20);
+        public static final Bounds GENEROUS = new Bounds(4_096, 64L << 20, 16L << 20);
     }
 
     /** The engine that is open now. */
@@ -35,13 +35,13 @@ public interface EngineHarness extends AutoCloseable {
      * Runs what the mailbox holds, and what comes, until the condition holds; fails when that takes
      * for ever.
      */
-    void runUntil(BooleanSupplier done);
+    void runUntil(BooleanSupplier condition);
 
     /** Whether the caller runs inside a task of the mailbox. */
     boolean isOnMailbox();
 
     /** Runs the task while the writer cannot begin with whatever it queues. */
-    void whileWriterIsBusy(Runnable task);
+    void withWriterBlocked(Runnable task);
 
     /** Closes the engine cleanly and opens it again. */
     void restart();
@@ -53,26 +53,26 @@ public interface EngineHarness extends AutoCloseable {
     void crash();
 
     /** Damages the stored record of the key, so that its checksum fails. */
-    void damage(Key key);
+    void corruptRecord(Key key);
 
     /** Damages the hint for a node under the key, so that a checksum fails. */
-    void damageHint(NodeId target, Key key);
+    void corruptHint(NodeId target, Key key);
 
     /** Damages the row of a node's hint in the order of hints. */
-    void damageHintOrder(NodeId target, long order);
+    void corruptHintOrderRow(NodeId target, long order);
 
     /**
      * Damages a cell of a partition, so that its checksum fails.
      *
      * @param key under which it stands, or null for the partition's own
      */
-    void damageCell(PartitionId partition, @Nullable Key key);
+    void corruptRegisterRow(PartitionId partition, @Nullable Key key);
 
     /** Sets this node's wall clock, which stands at 0 before. */
-    void wallMillis(long millis);
+    void setWallMillis(long millis);
 
     /** Gives the disk more room than any test needs. May restart the engine. */
-    void makeRoom();
+    void expandDisk();
 
     @Override
     void close();

@@ -39,8 +39,8 @@ public final class EngineProbe {
         return new Content("text/plain", text.getBytes(StandardCharsets.UTF_8));
     }
 
-    static CoordinatedWrite write(@Nullable CausalContext seen, String text) {
-        return new CoordinatedWrite(seen, value(text), 1_000, 3, LIMITS);
+    static CoordinatedWrite write(@Nullable CausalContext context, String text) {
+        return new CoordinatedWrite(context, value(text), 1_000, 3, LIMITS);
     }
 
     static CoordinatedWrite delete() {
@@ -48,80 +48,81 @@ public final class EngineProbe {
     }
 
     /** Queues an update and does not wait for it. */
-    Heard send(Key key, Update update) {
+    RecordingListener send(Key key, Update update) {
         return send(key, update, () -> true);
     }
 
-    Heard send(Key key, Update update, BooleanSupplier wanted) {
-        return send(new Slot.Own(key), update, wanted);
+    RecordingListener send(Key key, Update update, BooleanSupplier isCallerWaiting) {
+        return send(new Slot.LocalReplica(key), update, isCallerWaiting);
     }
 
-    Heard send(Slot slot, Update update) {
+    RecordingListener send(Slot slot, Update update) {
         return send(slot, update, () -> true);
     }
 
-    private Heard send(Slot slot, Update update, BooleanSupplier wanted) {
-        Heard heard = new Heard(wanted);
-        heard.insideUpdate = true;
-        harness.engine().update(slot, update, heard);
-        heard.insideUpdate = false;
-        return heard;
+    private RecordingListener send(Slot slot, Update update, BooleanSupplier isCallerWaiting) {
+        RecordingListener listener = new RecordingListener(isCallerWaiting);
+        listener.isSubmitting = true;
+        harness.engine().update(slot, update, listener);
+        listener.isSubmitting = false;
+        return listener;
     }
 
     /** Queues a write that is kept for some other nodes in the same commit. */
-    Heard sendHinting(Key key, String text, NodeId... targets) {
-        List<Slot> slots = new ArrayList<>(List.of(new Slot.Own(key)));
+    RecordingListener sendWriteWithHints(Key key, String text, NodeId... targets) {
+        List<Slot> slots = new ArrayList<>(List.of(new Slot.LocalReplica(key)));
         List<Update> updates = new ArrayList<>(List.of(write(CausalContext.EMPTY, text)));
         for (NodeId target : targets) {
             slots.add(new Slot.Hint(target, key));
             updates.add(new StoreWriteAsHint(updates.getFirst()));
         }
-        return sendTogether(slots, updates).getFirst();
+        return sendAsOneCommit(slots, updates).getFirst();
     }
 
     /** Queues one commit. */
-    List<Heard> sendTogether(List<? extends Slot> slots, List<? extends Update> updates) {
-        List<Heard> heard = new ArrayList<>();
+    List<RecordingListener> sendAsOneCommit(
+            List<? extends Slot> slots, List<? extends Update> updates) {
+        List<RecordingListener> listeners = new ArrayList<>();
         List<CommitStep> steps = new ArrayList<>();
         for (int i = 0; i < slots.size(); i++) {
-            heard.add(new Heard(() -> true));
-            steps.add(new CommitStep(slots.get(i), updates.get(i), heard.getLast()));
+            listeners.add(new RecordingListener(() -> true));
+            steps.add(new CommitStep(slots.get(i), updates.get(i), listeners.getLast()));
         }
-        heard.forEach(one -> one.insideUpdate = true);
+        listeners.forEach(listener -> listener.isSubmitting = true);
         harness.engine().update(steps);
-        heard.forEach(one -> one.insideUpdate = false);
-        return heard;
+        listeners.forEach(listener -> listener.isSubmitting = false);
+        return listeners;
     }
 
     /** Makes the update durable, or fails, and says what it decided. */
-    Change change(Slot slot, Update update) {
-        UpdateOutcome outcome = outcome(send(slot, update));
+    Change apply(Slot slot, Update update) {
+        UpdateOutcome outcome = awaitOutcome(send(slot, update));
         assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
         return ((UpdateOutcome.Durable) outcome).change();
     }
 
-    Change change(Key key, Update update) {
-        return change(new Slot.Own(key), update);
+    Change apply(Key key, Update update) {
+        return apply(new Slot.LocalReplica(key), update);
     }
 
     /** Waits until it is durable. */
-    void change(PendingRepairChange change) {
+    void updatePendingRepairs(PendingRepairChange change) {
         List<Boolean> durable = new ArrayList<>();
-        harness.engine().change(change, () -> durable.add(harness.isOnMailbox()));
+        harness.engine().updatePendingRepairs(change, () -> durable.add(harness.isOnMailbox()));
         harness.runUntil(() -> !durable.isEmpty());
         assertThat(durable).containsExactly(true);
     }
 
     RecordLookup readWithHints(Key key) {
-        List<RecordLookup> heard = new ArrayList<>();
-        harness.engine().readWithHints(key, heard::add);
-        harness.runUntil(() -> !heard.isEmpty());
-        return heard.getFirst();
+        List<RecordLookup> results = new ArrayList<>();
+        harness.engine().readWithHints(key, results::add);
+        harness.runUntil(() -> !results.isEmpty());
+        return results.getFirst();
     }
 
     /** All hints of a target, in pages. */
     List<HintScan.Entry> hints(NodeId target, int maxHints, long maxBytes) {
-        return all(maxHints, 0L, after -> new HintScan(target, after, maxHints, maxBytes));
+        return readAllPages(maxHints, 0L, after -> new HintScan(target, after, maxHints, maxBytes));
     }
 
     List<HintScan.Entry> hints(NodeId target) {
@@ -130,43 +131,43 @@ public final class EngineProbe {
 
     /** All records of a partition that hold nothing but tombstones, in pages. */
     List<TombstoneScan.Entry> tombstones(PartitionId partition, int maxRecords) {
-        return all(
+        return readAllPages(
                 maxRecords, null, (Key after) -> new TombstoneScan(partition, after, maxRecords));
     }
 
     UpdateOutcome update(Key key, Update update) {
-        return outcome(send(key, update));
+        return awaitOutcome(send(key, update));
     }
 
-    UpdateOutcome outcome(Heard heard) {
-        harness.runUntil(() -> heard.outcome != null);
-        return heard.outcome();
+    UpdateOutcome awaitOutcome(RecordingListener listener) {
+        harness.runUntil(() -> listener.outcome != null);
+        return listener.outcome();
     }
 
     /** Makes the update durable, or fails. */
     StoredRecord store(Key key, Update update) {
-        return stored(send(key, update));
+        return awaitStored(send(key, update));
     }
 
     /** Waits until a record is durable, or fails. */
-    StoredRecord stored(Heard heard) {
-        UpdateOutcome outcome = outcome(heard);
+    StoredRecord awaitStored(RecordingListener listener) {
+        UpdateOutcome outcome = awaitOutcome(listener);
         assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
         assertThat(((UpdateOutcome.Durable) outcome).change()).isInstanceOf(Change.Store.class);
         return ((Change.Store) ((UpdateOutcome.Durable) outcome).change()).record();
     }
 
     RecordLookup read(Key key) {
-        List<RecordLookup> heard = new ArrayList<>();
-        harness.engine().read(key, heard::add);
-        harness.runUntil(() -> !heard.isEmpty());
-        return heard.getFirst();
+        List<RecordLookup> results = new ArrayList<>();
+        harness.engine().read(key, results::add);
+        harness.runUntil(() -> !results.isEmpty());
+        return results.getFirst();
     }
 
-    StoredRecord found(Key key) {
-        RecordLookup held = read(key);
-        assertThat(held).isInstanceOf(RecordLookup.Found.class);
-        return ((RecordLookup.Found) held).record();
+    StoredRecord readExisting(Key key) {
+        RecordLookup current = read(key);
+        assertThat(current).isInstanceOf(RecordLookup.Found.class);
+        return ((RecordLookup.Found) current).record();
     }
 
     Siblings siblings(Key key) {
@@ -174,14 +175,15 @@ public final class EngineProbe {
     }
 
     <P> P scan(TableScan<P> scan) {
-        List<P> heard = new ArrayList<>();
-        harness.engine().scan(scan, heard::add);
-        harness.runUntil(() -> !heard.isEmpty());
-        return heard.getFirst();
+        List<P> results = new ArrayList<>();
+        harness.engine().scan(scan, results::add);
+        harness.runUntil(() -> !results.isEmpty());
+        return results.getFirst();
     }
 
     /** The entries of all pages, none of which may have more than the limit. */
-    <E, C> List<E> all(int limit, @Nullable C from, Function<C, TableScan<Page<E, C>>> scanAfter) {
+    <E, C> List<E> readAllPages(
+            int limit, @Nullable C from, Function<C, TableScan<Page<E, C>>> scanAfter) {
         List<E> entries = new ArrayList<>();
         C after = from;
         do {
@@ -195,7 +197,7 @@ public final class EngineProbe {
 
     /** All entries of a partition, in steps. */
     List<Scan.Entry> scanAll(PartitionId partition, int maxRecords, long maxBytes) {
-        return all(
+        return readAllPages(
                 maxRecords, null, (Key after) -> new Scan(partition, after, maxRecords, maxBytes));
     }
 
@@ -206,49 +208,52 @@ public final class EngineProbe {
             byte[] prefix,
             byte @Nullable [] from,
             int limit) {
-        return all(limit, from, after -> new Listing(partition, bucket, prefix, after, limit));
+        return readAllPages(
+                limit, from, after -> new Listing(partition, bucket, prefix, after, limit));
     }
 
     /** What one update's listener heard. */
-    final class Heard implements UpdateListener {
-        private final BooleanSupplier wanted;
-        private boolean insideUpdate;
-        private @Nullable Change merged;
+    final class RecordingListener implements UpdateListener {
+        private final BooleanSupplier isCallerWaiting;
+        private boolean isSubmitting;
+        private @Nullable Change appliedChange;
         private @Nullable UpdateOutcome outcome;
 
-        Heard(BooleanSupplier wanted) {
-            this.wanted = wanted;
+        RecordingListener(BooleanSupplier isCallerWaiting) {
+            this.isCallerWaiting = isCallerWaiting;
         }
 
         @Override
-        public boolean isStillWanted() {
-            return wanted.getAsBoolean();
+        public boolean isCallerWaiting() {
+            return isCallerWaiting.getAsBoolean();
         }
 
         @Override
-        public void merged(Change change) {
-            checkCall();
-            assertThat(merged).as("what was merged before").isNull();
+        public void onApplied(Change change) {
+            assertCallbackRules();
+            assertThat(appliedChange).as("what was merged before").isNull();
             assertThat(change).isNotInstanceOf(Change.WriteRejection.class);
-            merged = change;
+            appliedChange = change;
         }
 
         @Override
-        public void completed(UpdateOutcome last) {
-            checkCall();
-            switch (last) {
+        public void onCompleted(UpdateOutcome finalOutcome) {
+            assertCallbackRules();
+            switch (finalOutcome) {
                 case UpdateOutcome.Durable durable ->
-                        assertThat(durable.change()).isEqualTo(merged);
+                        assertThat(durable.change()).isEqualTo(appliedChange);
                 case UpdateOutcome.Failed _ -> {}
-                case UpdateOutcome.Refused _, UpdateOutcome.Rejected _ ->
-                        assertThat(merged).as("what was merged of a refused update").isNull();
+                case UpdateOutcome.InvalidWrite _, UpdateOutcome.Rejected _ ->
+                        assertThat(appliedChange)
+                                .as("what was merged of a refused update")
+                                .isNull();
             }
-            outcome = last;
+            outcome = finalOutcome;
         }
 
-        private void checkCall() {
+        private void assertCallbackRules() {
             assertThat(harness.isOnMailbox()).as("on the mailbox").isTrue();
-            assertThat(insideUpdate).as("inside update()").isFalse();
+            assertThat(isSubmitting).as("inside update()").isFalse();
             assertThat(outcome).as("an earlier outcome").isNull();
         }
 

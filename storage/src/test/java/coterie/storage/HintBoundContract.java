@@ -42,8 +42,8 @@ public abstract class HintBoundContract {
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
-    void openWide() {
-        reopen(Bounds.WIDE);
+    void openEngine() {
+        reopen(Bounds.GENEROUS);
     }
 
     private void reopen(Bounds bounds) {
@@ -53,7 +53,7 @@ public abstract class HintBoundContract {
 
     private void reopenWithHintBytes(long bytes) {
         harness.close();
-        reopen(new Bounds(4_096, Bounds.WIDE.capacityBytes(), bytes));
+        reopen(new Bounds(4_096, Bounds.GENEROUS.capacityBytes(), bytes));
     }
 
     @AfterEach
@@ -61,22 +61,25 @@ public abstract class HintBoundContract {
         harness.close();
     }
 
-    private static Siblings foreign(long incarnation, String text) {
+    private static Siblings peerSiblings(long incarnation, String text) {
         Dot dot = new Dot(new Actor(incarnation, 1), 1);
         return Siblings.of(
-                CausalContext.EMPTY.withVector(dot), List.of(new Sibling(dot, 1_000, value(text))));
+                CausalContext.EMPTY.withAllUpTo(dot),
+                List.of(new Sibling(dot, 1_000, value(text))));
     }
 
-    private static StoreHint keep(long incarnation, boolean counted) {
-        return new StoreHint(new SharedRecord(foreign(incarnation, "v" + incarnation), 3), counted);
+    private static StoreHint smallHint(long incarnation, boolean countsTowardsQuorum) {
+        return new StoreHint(
+                new ReplicatedRecord(peerSiblings(incarnation, "v" + incarnation), 3),
+                countsTowardsQuorum);
     }
 
-    private static StoreHint large(long incarnation, boolean counted) {
-        Siblings siblings = foreign(incarnation, "x".repeat(1_000));
-        return new StoreHint(new SharedRecord(siblings, 3), counted);
+    private static StoreHint largeHint(long incarnation, boolean countsTowardsQuorum) {
+        Siblings siblings = peerSiblings(incarnation, "x".repeat(1_000));
+        return new StoreHint(new ReplicatedRecord(siblings, 3), countsTowardsQuorum);
     }
 
-    private static PendingRepair missed(NodeId target) {
+    private static PendingRepair missedHintRepair(NodeId target) {
         return new PendingRepair(PARTITIONER.of(KEY), target, PendingRepair.Reason.MISSED_HINT);
     }
 
@@ -87,13 +90,13 @@ public abstract class HintBoundContract {
     }
 
     @Test
-    void beyondItsTargetsBoundACountedHintIsRejectedAndWhatWasKeptStays() {
+    void quorumHintOverTheLimitIsRejectedAndExistingHintIsKept() {
         reopenWithHintBytes(2_000);
-        probe.change(HINT, large(7, true));
-        Hint kept = onlyHint();
-        assertThat(probe.outcome(probe.send(HINT, large(8, true)))).isEqualTo(FULL);
+        probe.apply(HINT, largeHint(7, true));
+        Hint existingHint = onlyHint();
+        assertThat(probe.awaitOutcome(probe.send(HINT, largeHint(8, true)))).isEqualTo(FULL);
         assertThat(
-                        probe.outcome(
+                        probe.awaitOutcome(
                                 probe.send(
                                         HINT,
                                         new CoordinatedWrite(
@@ -104,67 +107,69 @@ public abstract class HintBoundContract {
                                                 LIMITS))))
                 .isEqualTo(FULL);
 
-        assertThat(onlyHint()).isEqualTo(kept);
-        assertThat(harness.engine().owed()).isEmpty();
-        assertThat(probe.change(new Slot.Hint(N3, KEY), large(8, true)))
+        assertThat(onlyHint()).isEqualTo(existingHint);
+        assertThat(harness.engine().pendingRepairs()).isEmpty();
+        assertThat(probe.apply(new Slot.Hint(N3, KEY), largeHint(8, true)))
                 .as("another target's hint")
                 .isInstanceOf(Change.Store.class);
-        probe.change(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, kept.record())));
-        assertThat(probe.change(HINT, large(8, true))).isInstanceOf(Change.Store.class);
+        probe.apply(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, existingHint.record())));
+        assertThat(probe.apply(HINT, largeHint(8, true))).isInstanceOf(Change.Store.class);
     }
 
     @Test
-    void beyondItsTargetsBoundAnUncountedHintIsDroppedAndAComparisonOwed() {
+    void nonQuorumHintOverTheLimitIsDroppedAndRepairIsScheduled() {
         reopenWithHintBytes(2_000);
-        probe.change(HINT, large(7, true));
-        Hint kept = onlyHint();
+        probe.apply(HINT, largeHint(7, true));
+        Hint existingHint = onlyHint();
 
-        assertThat(probe.change(HINT, large(8, false))).isEqualTo(Change.Dropped.DROPPED);
-        assertThat(onlyHint()).isEqualTo(kept);
+        assertThat(probe.apply(HINT, largeHint(8, false))).isEqualTo(Change.HintDropped.DROPPED);
+        assertThat(onlyHint()).isEqualTo(existingHint);
         harness.crash();
-        assertThat(harness.engine().owed()).containsOnlyKeys(missed(N2));
+        assertThat(harness.engine().pendingRepairs()).containsOnlyKeys(missedHintRepair(N2));
     }
 
     @Test
-    void aWriteWhoseHintFindsNoRoomIsStoredAndAComparisonOwed() {
+    void writeIsStoredAndRepairIsScheduledWhenItsHintExceedsTheLimit() {
         reopenWithHintBytes(2_000);
-        Key other = key("other");
-        probe.change(new Slot.Hint(N2, other), large(7, true));
-        StoredRecord own = probe.stored(probe.sendHinting(KEY, "x".repeat(1_000), N2, N3));
+        Key otherKey = key("other");
+        probe.apply(new Slot.Hint(N2, otherKey), largeHint(7, true));
+        StoredRecord localRecord =
+                probe.awaitStored(probe.sendWriteWithHints(KEY, "x".repeat(1_000), N2, N3));
 
-        assertThat(probe.hints(N2)).extracting(HintScan.Entry::key).containsExactly(other);
+        assertThat(probe.hints(N2)).extracting(HintScan.Entry::key).containsExactly(otherKey);
         assertThat(probe.hints(N3)).hasSize(1);
         harness.crash();
-        assertThat(harness.engine().owed()).containsOnlyKeys(missed(N2));
-        assertThat(probe.found(KEY)).isEqualTo(own);
+        assertThat(harness.engine().pendingRepairs()).containsOnlyKeys(missedHintRepair(N2));
+        assertThat(probe.readExisting(KEY)).isEqualTo(localRecord);
     }
 
     @Test
     void aHintThatShrinksIsNeverRejected() {
         reopenWithHintBytes(1_500);
-        Change stored = probe.change(HINT, large(7, true));
-        CausalContext seen = ((Change.Store) stored).record().siblings().context();
-        assertThat(probe.change(HINT, write(seen, "short"))).isInstanceOf(Change.Store.class);
+        Change stored = probe.apply(HINT, largeHint(7, true));
+        CausalContext context = ((Change.Store) stored).record().siblings().context();
+        assertThat(probe.apply(HINT, write(context, "short"))).isInstanceOf(Change.Store.class);
     }
 
     @Test
     void hintsAreReadOldestFirstInPagesBoundedInNumberAndBytes() {
         List<Key> keys = new ArrayList<>();
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
             for (int i = 0; i < 25; i++) {
                 keys.add(key("key" + i));
-                heard.add(probe.send(new Slot.Hint(N2, keys.getLast()), large(7 + i, true)));
-                heard.add(probe.send(new Slot.Hint(N3, keys.getLast()), keep(7, true)));
+                listeners.add(
+                        probe.send(new Slot.Hint(N2, keys.getLast()), largeHint(7 + i, true)));
+                listeners.add(probe.send(new Slot.Hint(N3, keys.getLast()), smallHint(7, true)));
             }
         });
-        heard.forEach(probe::outcome);
+        listeners.forEach(probe::awaitOutcome);
 
         assertThat(probe.hints(N2, 4, 1 << 20)).extracting(HintScan.Entry::key).isEqualTo(keys);
         assertThat(probe.hints(N2, 100, 1)).extracting(HintScan.Entry::key).isEqualTo(keys);
         assertThat(probe.hints(N2))
-                .isSortedAccordingTo(
-                        (one, other) -> Long.compare(one.hint().order(), other.hint().order()));
+                .isSortedAccordingTo((first, second) ->
+                        Long.compare(first.hint().order(), second.hint().order()));
         List<Page<HintScan.Entry, Long>> page = new ArrayList<>();
         harness.engine().scan(new HintScan(N2, 0, 100, 3_000), page::add);
         harness.runUntil(() -> !page.isEmpty());
@@ -174,28 +179,28 @@ public abstract class HintBoundContract {
     }
 
     @Test
-    void aFullDiskRejectsHintsButRemovesThem() {
+    void fullDiskRejectsNewHintsButAllowsRemovalsAndTombstoneHints() {
         harness.close();
         reopen(new Bounds(64, 1 << 20, 64L << 20));
-        int kept = 0;
-        UpdateOutcome outcome = probe.outcome(probe.send(slot(0), huge()));
-        while (outcome instanceof UpdateOutcome.Durable && kept < 10_000) {
-            kept++;
-            outcome = probe.outcome(probe.send(slot(kept), huge()));
+        int storedCount = 0;
+        UpdateOutcome outcome = probe.awaitOutcome(probe.send(slot(0), hugeHint()));
+        while (outcome instanceof UpdateOutcome.Durable && storedCount < 10_000) {
+            storedCount++;
+            outcome = probe.awaitOutcome(probe.send(slot(storedCount), hugeHint()));
         }
         assertThat(outcome).isEqualTo(FULL);
-        assertThat(kept).isGreaterThan(10);
+        assertThat(storedCount).isGreaterThan(10);
         HintScan.Entry first = probe.hints(N2, 1, 1).getFirst();
         assertThat(
-                        probe.change(
+                        probe.apply(
                                 slot(0),
                                 new RemoveDeliveredHint(
                                         ExpectedVersion.of(first.key(), first.hint().record()))))
                 .isEqualTo(Change.Remove.REMOVE);
-        probe.change(slot(0), new StoreHint(new SharedRecord(deleted(), 3), true));
+        probe.apply(slot(0), new StoreHint(new ReplicatedRecord(tombstoneSiblings(), 3), true));
     }
 
-    private Siblings deleted() {
+    private Siblings tombstoneSiblings() {
         return probe.store(KEY, delete()).siblings();
     }
 
@@ -203,12 +208,13 @@ public abstract class HintBoundContract {
         return new Slot.Hint(N2, key("k" + number));
     }
 
-    private static StoreHint huge() {
+    private static StoreHint hugeHint() {
         Dot dot = new Dot(new Actor(7, 1), 1);
         Content content = new Content("text/plain", new byte[16_384]);
         Siblings siblings =
                 Siblings.of(
-                        CausalContext.EMPTY.withVector(dot), List.of(new Sibling(dot, 0, content)));
-        return new StoreHint(new SharedRecord(siblings, 3), true);
+                        CausalContext.EMPTY.withAllUpTo(dot),
+                        List.of(new Sibling(dot, 0, content)));
+        return new StoreHint(new ReplicatedRecord(siblings, 3), true);
     }
 }

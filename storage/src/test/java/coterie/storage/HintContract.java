@@ -36,8 +36,8 @@ public abstract class HintContract {
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
-    void openWide() {
-        reopen(Bounds.WIDE);
+    void openEngine() {
+        reopen(Bounds.GENEROUS);
     }
 
     private void reopen(Bounds bounds) {
@@ -50,17 +50,20 @@ public abstract class HintContract {
         harness.close();
     }
 
-    private static Siblings foreign(long incarnation, String text) {
+    private static Siblings peerSiblings(long incarnation, String text) {
         Dot dot = new Dot(new Actor(incarnation, 1), 1);
         return Siblings.of(
-                CausalContext.EMPTY.withVector(dot), List.of(new Sibling(dot, 1_000, value(text))));
+                CausalContext.EMPTY.withAllUpTo(dot),
+                List.of(new Sibling(dot, 1_000, value(text))));
     }
 
-    private static StoreHint keep(long incarnation, boolean counted) {
-        return new StoreHint(new SharedRecord(foreign(incarnation, "v" + incarnation), 3), counted);
+    private static StoreHint storeHint(long incarnation, boolean countsTowardsQuorum) {
+        return new StoreHint(
+                new ReplicatedRecord(peerSiblings(incarnation, "v" + incarnation), 3),
+                countsTowardsQuorum);
     }
 
-    private static PendingRepair missed(NodeId target) {
+    private static PendingRepair missedHintRepair(NodeId target) {
         return new PendingRepair(PARTITIONER.of(KEY), target, PendingRepair.Reason.MISSED_HINT);
     }
 
@@ -71,61 +74,61 @@ public abstract class HintContract {
     }
 
     @Test
-    void aHintThatIsMergedKeepsWhenItWasFirstWrittenAndItsPlace() {
-        harness.wallMillis(1_000);
-        probe.change(HINT, keep(7, false));
+    void mergedHintKeepsItsCreationTimeAndOrder() {
+        harness.setWallMillis(1_000);
+        probe.apply(HINT, storeHint(7, false));
         Hint first = onlyHint();
-        harness.wallMillis(2_000);
-        probe.change(new Slot.Hint(N2, key("other")), keep(7, false));
-        probe.change(HINT, keep(8, false));
+        harness.setWallMillis(2_000);
+        probe.apply(new Slot.Hint(N2, key("other")), storeHint(7, false));
+        probe.apply(HINT, storeHint(8, false));
 
         List<HintScan.Entry> hints = probe.hints(N2);
         assertThat(hints).extracting(HintScan.Entry::key).containsExactly(KEY, key("other"));
         Hint merged = hints.getFirst().hint();
         assertThat(merged.record().siblings().values()).hasSize(2);
-        assertThat(merged.sinceMillis()).isEqualTo(1_000);
+        assertThat(merged.createdAtMillis()).isEqualTo(1_000);
         assertThat(merged.order()).isEqualTo(first.order());
         assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
-    void whatHasCountedOnceStaysCountedUntilItIsUncountedUnchanged() {
-        probe.change(HINT, keep(7, false));
-        assertThat(onlyHint().counted()).isFalse();
-        assertThat(probe.change(HINT, keep(7, true))).isInstanceOf(Change.Keep.class);
-        assertThat(onlyHint().counted()).isTrue();
+    void quorumHintStaysCountedUntilItsCurrentVersionIsMarkedExpirable() {
+        probe.apply(HINT, storeHint(7, false));
+        assertThat(onlyHint().countsTowardsQuorum()).isFalse();
+        assertThat(probe.apply(HINT, storeHint(7, true))).isInstanceOf(Change.Unchanged.class);
+        assertThat(onlyHint().countsTowardsQuorum()).isTrue();
         ExpectedVersion before = ExpectedVersion.of(KEY, onlyHint().record());
-        probe.change(HINT, keep(8, false));
-        assertThat(onlyHint().counted()).isTrue();
+        probe.apply(HINT, storeHint(8, false));
+        assertThat(onlyHint().countsTowardsQuorum()).isTrue();
 
-        assertThat(probe.change(HINT, new MarkHintExpirable(before)))
-                .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(onlyHint().counted()).isTrue();
-        probe.change(HINT, new MarkHintExpirable(ExpectedVersion.of(KEY, onlyHint().record())));
+        assertThat(probe.apply(HINT, new MarkHintExpirable(before)))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
+        assertThat(onlyHint().countsTowardsQuorum()).isTrue();
+        probe.apply(HINT, new MarkHintExpirable(ExpectedVersion.of(KEY, onlyHint().record())));
         harness.restart();
-        assertThat(onlyHint().counted()).isFalse();
+        assertThat(onlyHint().countsTowardsQuorum()).isFalse();
     }
 
     @Test
-    void whatIsGivenUpStaysIfItHasCountedSince() {
-        probe.change(HINT, keep(7, false));
-        ExpireHint giveUp = new ExpireHint(ExpectedVersion.of(KEY, onlyHint().record()));
-        probe.change(HINT, keep(7, true));
-        probe.change(HINT, giveUp);
-        assertThat(onlyHint().counted()).isTrue();
+    void hintDoesNotExpireIfItHasSinceCountedTowardsAQuorum() {
+        probe.apply(HINT, storeHint(7, false));
+        ExpireHint expire = new ExpireHint(ExpectedVersion.of(KEY, onlyHint().record()));
+        probe.apply(HINT, storeHint(7, true));
+        probe.apply(HINT, expire);
+        assertThat(onlyHint().countsTowardsQuorum()).isTrue();
 
-        probe.change(HINT, new MarkHintExpirable(giveUp.expected()));
-        probe.change(HINT, giveUp);
+        probe.apply(HINT, new MarkHintExpirable(expire.expected()));
+        probe.apply(HINT, expire);
         assertThat(probe.hints(N2)).isEmpty();
     }
 
     @Test
-    void aWriteThatAFallbackCoordinatesIsAHintThatCounts() {
-        StoredRecord first = ((Change.Store) probe.change(HINT, write(null, "one"))).record();
-        assertThat(onlyHint().counted()).isTrue();
+    void writeCoordinatedByAFallbackIsStoredAsAQuorumHint() {
+        StoredRecord first = ((Change.Store) probe.apply(HINT, write(null, "one"))).record();
+        assertThat(onlyHint().countsTowardsQuorum()).isTrue();
         assertThat(onlyHint().record()).isEqualTo(first);
         StoredRecord second =
-                ((Change.Store) probe.change(HINT, write(first.siblings().context(), "two")))
+                ((Change.Store) probe.apply(HINT, write(first.siblings().context(), "two")))
                         .record();
         assertThat(second.siblings().values()).hasSize(1);
         assertThat(second.actor()).isEqualTo(first.actor());
@@ -134,37 +137,37 @@ public abstract class HintContract {
 
     @Test
     void aDeliveredHintIsRemovedOnlyIfUnchanged() {
-        probe.change(HINT, keep(7, true));
-        ExpectedVersion sent = ExpectedVersion.of(KEY, onlyHint().record());
-        probe.change(HINT, keep(8, false));
+        probe.apply(HINT, storeHint(7, true));
+        ExpectedVersion sentVersion = ExpectedVersion.of(KEY, onlyHint().record());
+        probe.apply(HINT, storeHint(8, false));
 
-        assertThat(probe.change(HINT, new RemoveDeliveredHint(sent)))
-                .isEqualTo(Change.Differs.DIFFERS);
-        ExpectedVersion now = ExpectedVersion.of(KEY, onlyHint().record());
-        assertThat(probe.change(HINT, new RemoveDeliveredHint(now)))
+        assertThat(probe.apply(HINT, new RemoveDeliveredHint(sentVersion)))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
+        ExpectedVersion currentVersion = ExpectedVersion.of(KEY, onlyHint().record());
+        assertThat(probe.apply(HINT, new RemoveDeliveredHint(currentVersion)))
                 .isEqualTo(Change.Remove.REMOVE);
         assertThat(probe.hints(N2)).isEmpty();
-        assertThat(probe.change(HINT, new RemoveDeliveredHint(now)))
+        assertThat(probe.apply(HINT, new RemoveDeliveredHint(currentVersion)))
                 .isEqualTo(Change.Remove.REMOVE);
         harness.crash();
         assertThat(probe.hints(N2)).isEmpty();
-        assertThat(harness.engine().hintCounts()).isEmpty();
-        assertThat(harness.engine().owed()).isEmpty();
+        assertThat(harness.engine().hintBacklogs()).isEmpty();
+        assertThat(harness.engine().pendingRepairs()).isEmpty();
     }
 
     @Test
-    void aHintMadeAnewAfterItsDeliveryHasANewActorAndANewPlace() {
-        probe.change(HINT, write(null, "one"));
+    void hintRecreatedAfterDeliveryGetsANewActorAndOrder() {
+        probe.apply(HINT, write(null, "one"));
         Hint first = onlyHint();
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
-            heard.add(
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
+            listeners.add(
                     probe.send(
                             HINT,
                             new RemoveDeliveredHint(ExpectedVersion.of(KEY, first.record()))));
-            heard.add(probe.send(HINT, write(null, "two")));
+            listeners.add(probe.send(HINT, write(null, "two")));
         });
-        heard.forEach(probe::outcome);
+        listeners.forEach(probe::awaitOutcome);
 
         Hint second = onlyHint();
         assertThat(second.record().actor()).isNotEqualTo(first.record().actor());
@@ -173,167 +176,169 @@ public abstract class HintContract {
     }
 
     @Test
-    void aWriteKeepsHintsForTheSilentInItsOwnTransactionWithoutItsActor() {
-        StoredRecord own = probe.stored(probe.sendHinting(KEY, "v", N2, N3));
+    void writeStoresHintsInTheSameCommitWithoutCopyingItsActor() {
+        StoredRecord localRecord = probe.awaitStored(probe.sendWriteWithHints(KEY, "v", N2, N3));
 
         for (NodeId target : List.of(N2, N3)) {
             Hint hint = probe.hints(target).getFirst().hint();
-            assertThat(hint.record().siblings()).isEqualTo(own.siblings());
+            assertThat(hint.record().siblings()).isEqualTo(localRecord.siblings());
             assertThat(hint.record().actor()).isNull();
-            assertThat(hint.counted()).isFalse();
+            assertThat(hint.countsTowardsQuorum()).isFalse();
         }
         harness.crash();
-        assertThat(probe.found(KEY)).isEqualTo(own);
-        assertThat(onlyHint().record().siblings()).isEqualTo(own.siblings());
+        assertThat(probe.readExisting(KEY)).isEqualTo(localRecord);
+        assertThat(onlyHint().record().siblings()).isEqualTo(localRecord.siblings());
 
-        StoredRecord more = probe.stored(probe.sendHinting(KEY, "w", N2));
-        assertThat(onlyHint().record().siblings()).isEqualTo(more.siblings());
+        StoredRecord updatedRecord = probe.awaitStored(probe.sendWriteWithHints(KEY, "w", N2));
+        assertThat(onlyHint().record().siblings()).isEqualTo(updatedRecord.siblings());
         StoredRecord coordinated =
-                ((Change.Store) probe.change(HINT, write(CausalContext.EMPTY, "x"))).record();
-        assertThat(coordinated.actor()).isNotNull().isNotEqualTo(more.actor());
+                ((Change.Store) probe.apply(HINT, write(CausalContext.EMPTY, "x"))).record();
+        assertThat(coordinated.actor()).isNotNull().isNotEqualTo(updatedRecord.actor());
     }
 
     @Test
-    void aCountedHintStaysCountedWhenAWriteIsKeptBesideIt() {
-        probe.change(HINT, keep(7, true));
-        probe.stored(probe.sendHinting(KEY, "v", N2));
-        assertThat(onlyHint().counted()).isTrue();
+    void quorumHintStaysCountedWhenALocalWriteIsMergedIntoIt() {
+        probe.apply(HINT, storeHint(7, true));
+        probe.awaitStored(probe.sendWriteWithHints(KEY, "v", N2));
+        assertThat(onlyHint().countsTowardsQuorum()).isTrue();
         assertThat(onlyHint().record().siblings().values()).hasSize(2);
         assertThat(probe.siblings(KEY).values()).hasSize(1);
     }
 
     @Test
-    void hintsAreCountedPerTargetAlsoAfterARestart() {
-        harness.wallMillis(1_000);
-        probe.change(HINT, keep(7, true));
-        harness.wallMillis(2_000);
-        probe.change(new Slot.Hint(N2, key("other")), keep(7, false));
-        probe.change(new Slot.Hint(N3, KEY), keep(7, false));
+    void hintStatisticsPerTargetSurviveRestart() {
+        harness.setWallMillis(1_000);
+        probe.apply(HINT, storeHint(7, true));
+        harness.setWallMillis(2_000);
+        probe.apply(new Slot.Hint(N2, key("other")), storeHint(7, false));
+        probe.apply(new Slot.Hint(N3, KEY), storeHint(7, false));
         Hint oldest = probe.hints(N2).getFirst().hint();
 
-        List<HintCount> counts = harness.engine().hintCounts();
-        assertThat(counts).extracting(HintCount::target).containsExactly(N2, N3);
-        assertThat(counts).extracting(HintCount::hints).containsExactly(2L, 1L);
-        assertThat(counts).extracting(HintCount::oldestSinceMillis).containsExactly(1_000L, 2_000L);
-        long bytes = counts.stream().mapToLong(HintCount::bytes).sum();
+        List<HintBacklog> counts = harness.engine().hintBacklogs();
+        assertThat(counts).extracting(HintBacklog::target).containsExactly(N2, N3);
+        assertThat(counts).extracting(HintBacklog::hints).containsExactly(2L, 1L);
+        assertThat(counts)
+                .extracting(HintBacklog::oldestCreatedAtMillis)
+                .containsExactly(1_000L, 2_000L);
+        long bytes = counts.stream().mapToLong(HintBacklog::bytes).sum();
         assertThat(harness.engine().statistics().hints()).isEqualTo(3);
         assertThat(harness.engine().statistics().hintBytes()).isEqualTo(bytes).isPositive();
         harness.crash();
-        assertThat(harness.engine().hintCounts()).isEqualTo(counts);
+        assertThat(harness.engine().hintBacklogs()).isEqualTo(counts);
 
-        probe.change(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, oldest.record())));
-        HintCount left = harness.engine().hintCounts().getFirst();
-        assertThat(left.hints()).isEqualTo(1);
-        assertThat(left.oldestSinceMillis()).isEqualTo(2_000);
+        probe.apply(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, oldest.record())));
+        HintBacklog remaining = harness.engine().hintBacklogs().getFirst();
+        assertThat(remaining.hints()).isEqualTo(1);
+        assertThat(remaining.oldestCreatedAtMillis()).isEqualTo(2_000);
         harness.restart();
-        assertThat(harness.engine().hintCounts().getFirst()).isEqualTo(left);
+        assertThat(harness.engine().hintBacklogs().getFirst()).isEqualTo(remaining);
     }
 
     @Test
-    void aReadWithHintsBringsTheRecordAndAllHintsTogether() {
+    void readWithHintsMergesTheRecordAndAllHints() {
         assertThat(probe.readWithHints(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
-        probe.change(HINT, keep(7, true));
-        probe.change(new Slot.Hint(N3, KEY), keep(8, true));
-        RecordLookup hinted = probe.readWithHints(KEY);
-        assertThat(hinted.siblings().values()).hasSize(2);
-        assertThat(hinted.verified()).isTrue();
+        probe.apply(HINT, storeHint(7, true));
+        probe.apply(new Slot.Hint(N3, KEY), storeHint(8, true));
+        RecordLookup mergedLookup = probe.readWithHints(KEY);
+        assertThat(mergedLookup.siblings().values()).hasSize(2);
+        assertThat(mergedLookup.verified()).isTrue();
 
-        StoredRecord own = probe.store(KEY, write(null, "own"));
+        StoredRecord localRecord = probe.store(KEY, write(null, "own"));
         assertThat(probe.readWithHints(KEY).siblings().values()).hasSize(3);
-        assertThat(probe.found(KEY)).isEqualTo(own);
+        assertThat(probe.readExisting(KEY)).isEqualTo(localRecord);
         assertThat(probe.readWithHints(key("other"))).isEqualTo(RecordLookup.Missing.MISSING);
-        harness.damage(KEY);
+        harness.corruptRecord(KEY);
         assertThat(probe.readWithHints(KEY).siblings().values()).hasSize(2);
         assertThat(probe.readWithHints(KEY).verified()).isFalse();
     }
 
     @Test
-    void aHintThatContradictsTheRecordMakesTheReadUnverifiedAndIsCounted() {
-        probe.store(KEY, new Merge(new SharedRecord(foreign(7, "one"), 3), false));
-        probe.change(HINT, new StoreHint(new SharedRecord(foreign(7, "forged"), 3), true));
-        RecordLookup held = probe.readWithHints(KEY);
-        assertThat(held.siblings()).isEqualTo(foreign(7, "one"));
-        assertThat(held.verified()).isFalse();
+    void hintThatContradictsTheRecordIsReportedAndMakesReadsUnverified() {
+        probe.store(KEY, new Merge(new ReplicatedRecord(peerSiblings(7, "one"), 3), false));
+        probe.apply(HINT, new StoreHint(new ReplicatedRecord(peerSiblings(7, "forged"), 3), true));
+        RecordLookup current = probe.readWithHints(KEY);
+        assertThat(current.siblings()).isEqualTo(peerSiblings(7, "one"));
+        assertThat(current.verified()).isFalse();
         assertThat(harness.engine().statistics().divergedUpdates()).isEqualTo(1);
-        assertThat(probe.outcome(probe.sendHinting(KEY, "v", N2)))
+        assertThat(probe.awaitOutcome(probe.sendWriteWithHints(KEY, "v", N2)))
                 .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.DIVERGED));
-        assertThat(probe.siblings(KEY)).isEqualTo(foreign(7, "one"));
+        assertThat(probe.siblings(KEY)).isEqualTo(peerSiblings(7, "one"));
     }
 
     @Test
-    void aDamagedHintIsNeverShownAndAComparisonIsOwed() {
-        probe.change(HINT, keep(7, true));
-        probe.change(new Slot.Hint(N2, key("other")), keep(8, true));
-        harness.damageHint(N2, KEY);
+    void corruptHintIsSkippedAndRepairIsScheduled() {
+        probe.apply(HINT, storeHint(7, true));
+        probe.apply(new Slot.Hint(N2, key("other")), storeHint(8, true));
+        harness.corruptHint(N2, KEY);
         assertThat(probe.readWithHints(KEY).verified()).isFalse();
 
         assertThat(probe.hints(N2)).extracting(HintScan.Entry::key).containsExactly(key("other"));
-        harness.runUntil(() -> !harness.engine().owed().isEmpty());
-        assertThat(harness.engine().owed()).containsOnlyKeys(missed(N2));
-        assertThat(harness.engine().hintCounts().getFirst().hints()).isEqualTo(1);
-        assertThat(harness.engine().statistics().damagedRecords()).isPositive();
+        harness.runUntil(() -> !harness.engine().pendingRepairs().isEmpty());
+        assertThat(harness.engine().pendingRepairs()).containsOnlyKeys(missedHintRepair(N2));
+        assertThat(harness.engine().hintBacklogs().getFirst().hints()).isEqualTo(1);
+        assertThat(harness.engine().statistics().corruptRecords()).isPositive();
         harness.crash();
-        assertThat(harness.engine().hintCounts().getFirst().hints()).isEqualTo(1);
+        assertThat(harness.engine().hintBacklogs().getFirst().hints()).isEqualTo(1);
         assertThat(probe.hints(N2)).hasSize(1);
         assertThat(probe.readWithHints(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
-    void aHintThatIsKeptOverADamagedOneStandsAnewAndAComparisonIsOwed() {
-        probe.change(HINT, keep(7, true));
-        harness.damageHint(N2, KEY);
-        probe.change(HINT, keep(8, false));
-        assertThat(harness.engine().owed()).containsOnlyKeys(missed(N2));
+    void newHintReplacesACorruptHintAndRepairIsScheduled() {
+        probe.apply(HINT, storeHint(7, true));
+        harness.corruptHint(N2, KEY);
+        probe.apply(HINT, storeHint(8, false));
+        assertThat(harness.engine().pendingRepairs()).containsOnlyKeys(missedHintRepair(N2));
 
-        Hint fromScratch = onlyHint();
-        assertThat(fromScratch.record().siblings()).isEqualTo(foreign(8, "v8"));
-        harness.runUntil(() -> harness.engine().hintCounts().getFirst().hints() == 1);
-        probe.change(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, fromScratch.record())));
-        assertThat(harness.engine().hintCounts()).isEmpty();
+        Hint newHint = onlyHint();
+        assertThat(newHint.record().siblings()).isEqualTo(peerSiblings(8, "v8"));
+        harness.runUntil(() -> harness.engine().hintBacklogs().getFirst().hints() == 1);
+        probe.apply(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, newHint.record())));
+        assertThat(harness.engine().hintBacklogs()).isEmpty();
     }
 
     @Test
-    void aHintWhoseRowInTheOrderIsDamagedIsFoundAndListedAnew() {
-        probe.change(new Slot.Hint(N2, key("other")), keep(8, true));
-        probe.change(HINT, keep(7, true));
-        HintCount count = harness.engine().hintCounts().getFirst();
+    void corruptOrderIndexRowIsRebuiltFromTheHint() {
+        probe.apply(new Slot.Hint(N2, key("other")), storeHint(8, true));
+        probe.apply(HINT, storeHint(7, true));
+        HintBacklog count = harness.engine().hintBacklogs().getFirst();
         HintScan.Entry first = probe.hints(N2).getFirst();
-        harness.damageHintOrder(N2, first.hint().order());
+        harness.corruptHintOrderRow(N2, first.hint().order());
         harness.crash();
-        assertThat(harness.engine().hintCounts().getFirst().hints()).isEqualTo(2);
+        assertThat(harness.engine().hintBacklogs().getFirst().hints()).isEqualTo(2);
 
         assertThat(probe.hints(N2)).extracting(HintScan.Entry::key).containsExactly(KEY);
-        harness.runUntil(() -> harness.engine().hintCounts().getFirst().equals(count));
+        harness.runUntil(() -> harness.engine().hintBacklogs().getFirst().equals(count));
         assertThat(probe.hints(N2)).hasSize(2).startsWith(first);
-        assertThat(harness.engine().owed()).isEmpty();
-        probe.change(
+        assertThat(harness.engine().pendingRepairs()).isEmpty();
+        probe.apply(
                 new Slot.Hint(N2, key("other")),
                 new RemoveDeliveredHint(ExpectedVersion.of(key("other"), first.hint().record())));
-        assertThat(onlyHint().record().siblings()).isEqualTo(foreign(7, "v7"));
-        assertThat(harness.engine().hintCounts().getFirst().hints()).isEqualTo(1);
+        assertThat(onlyHint().record().siblings()).isEqualTo(peerSiblings(7, "v7"));
+        assertThat(harness.engine().hintBacklogs().getFirst().hints()).isEqualTo(1);
     }
 
     @Test
-    void aDamagedHintWhoseRowIsDamagedAsWellIsRemovedAndAComparisonIsOwed() {
-        probe.change(HINT, keep(7, true));
-        harness.damageHintOrder(N2, onlyHint().order());
-        harness.damageHint(N2, KEY);
+    void corruptHintWithCorruptIndexRowIsRemovedAndRepairIsScheduled() {
+        probe.apply(HINT, storeHint(7, true));
+        harness.corruptHintOrderRow(N2, onlyHint().order());
+        harness.corruptHint(N2, KEY);
         harness.crash();
-        assertThat(harness.engine().hintCounts().getFirst().hints()).isEqualTo(1);
+        assertThat(harness.engine().hintBacklogs().getFirst().hints()).isEqualTo(1);
 
         assertThat(probe.hints(N2)).isEmpty();
-        harness.runUntil(() -> harness.engine().hintCounts().isEmpty());
-        assertThat(harness.engine().owed()).containsOnlyKeys(missed(N2));
+        harness.runUntil(() -> harness.engine().hintBacklogs().isEmpty());
+        assertThat(harness.engine().pendingRepairs()).containsOnlyKeys(missedHintRepair(N2));
         harness.crash();
-        assertThat(harness.engine().hintCounts()).isEmpty();
+        assertThat(harness.engine().hintBacklogs()).isEmpty();
     }
 
     @Test
-    void anUpdateThatIsNotMeantForItsSlotIsAMistakeOfTheCaller() {
-        Merge merge = new Merge(new SharedRecord(foreign(7, "v"), 3), false);
+    void updateForTheWrongSlotTypeThrows() {
+        Merge merge = new Merge(new ReplicatedRecord(peerSiblings(7, "v"), 3), false);
         assertThatThrownBy(() -> probe.send(HINT, merge))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> probe.send(KEY, keep(7, true)))
+        assertThatThrownBy(() -> probe.send(KEY, storeHint(7, true)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -1,16 +1,16 @@
 package coterie.storage;
 
 import static coterie.storage.MapReplica.adding;
+import static coterie.storage.MapReplica.mergeAll;
 import static coterie.storage.MapReplica.removing;
-import static coterie.storage.MapReplica.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.Key;
-import coterie.storage.map.Folding;
+import coterie.storage.map.CounterFolding;
+import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
-import coterie.storage.map.TotalVersion;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -31,43 +31,44 @@ import org.junit.jupiter.params.provider.EnumSource;
 class MapFaultsTest {
 
     private static final Key KEY = Key.of("b", new byte[] {1});
-    private static final long LATER_MILLIS = MapReplica.NOW_MILLIS + Folding.RETRY_MILLIS + 1;
+    private static final long AFTER_RETRY_WINDOW_MILLIS =
+            MapReplica.NOW_MILLIS + CounterFolding.RETRY_WINDOW_MILLIS + 1;
 
     enum Fault {
-        KEEPS_ACTOR(Schedule::aWriteIsSentButLostInACrash),
-        JOINS_CONTEXT(Schedule::aStaleReplicaRemoves),
-        NO_READ(Schedule::aStaleReplicaRemoves),
-        NO_DOT(Schedule::aStaleReplicaRemoves),
-        ID_IN_TOTAL(Schedule::aRetryReachesAnotherReplica),
-        STAND_IN(Schedule::aTotalGrowsAfterAFold),
-        FOLDS_LIVE(Schedule::aTotalGrowsAfterAFold),
-        NO_FOLD(Schedule::replicasCrashOften),
-        YOUNG_ID(Schedule::aRetryFollowsAFold),
-        SPLITS_ID(Schedule::anIdHasAnOldAndAYoungEntry),
-        NO_PROOF(Schedule::aLaterTotalWaitsInAHint),
-        NO_AGREE(Schedule::aLaterTotalIsOnOneReplica),
-        ANY_PROPOSER(Schedule::twoReplicasCouldFold),
-        NEW_DOT(Schedule::aDeleteIsConcurrentWithAFold),
-        SAME_DIGEST(Schedule::aFoldChangesOnlyARevision);
+        KEEPS_ACTOR_AFTER_CRASH(FaultScenario::aWriteIsSentButLostInACrash),
+        MERGES_CONTEXT_WITHOUT_VALUES(FaultScenario::staleReplicaRemovesAnElement),
+        REMOVES_WITHOUT_READING(FaultScenario::staleReplicaRemovesAnElement),
+        REMOVES_WITHOUT_NEW_DOT(FaultScenario::staleReplicaRemovesAnElement),
+        IGNORES_REQUEST_ID(FaultScenario::aRetryReachesAnotherReplica),
+        FALLBACK_COORDINATES(FaultScenario::aTotalGrowsAfterAFold),
+        FOLDS_ACTIVE_TOTAL(FaultScenario::aTotalGrowsAfterAFold),
+        NEVER_FOLDS(FaultScenario::replicasCrashOften),
+        FOLDS_RECENT_REQUEST_ID(FaultScenario::aRetryFollowsAFold),
+        FOLDS_PART_OF_REQUEST_ID(FaultScenario::requestIdHasAnExpiredAndARecentEntry),
+        FOLDS_BEFORE_HINT_DELIVERY(FaultScenario::newerTotalExistsOnlyInAHint),
+        FOLDS_WITHOUT_AGREEMENT(FaultScenario::newerTotalExistsOnOnlyOneReplica),
+        ANY_REPLICA_FOLDS(FaultScenario::twoFoldsCoverOverlappingTotals),
+        FOLD_ISSUES_NEW_DOT(FaultScenario::aDeleteIsConcurrentWithAFold),
+        DIGEST_IGNORES_FOLD(FaultScenario::foldThatKeepsAllDotsStillChangesTheDigest);
 
         @SuppressWarnings("ImmutableEnumChecker") // a method reference
-        private final Consumer<Schedule> schedule;
+        private final Consumer<FaultScenario> scenario;
 
-        Fault(Consumer<Schedule> schedule) {
-            this.schedule = schedule;
+        Fault(Consumer<FaultScenario> scenario) {
+            this.scenario = scenario;
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void theRuleHoldsAndItsFaultIsFound(Fault fault) {
-        fault.schedule.accept(new Schedule(null));
+    void scenarioPassesNormallyAndFailsWithTheInjectedFault(Fault fault) {
+        fault.scenario.accept(new FaultScenario(null));
 
-        assertThatThrownBy(() -> fault.schedule.accept(new Schedule(fault)))
+        assertThatThrownBy(() -> fault.scenario.accept(new FaultScenario(fault)))
                 .isInstanceOfAny(AssertionError.class, DivergedException.class);
     }
 
-    private static final class Schedule {
+    private static final class FaultScenario {
 
         private final @Nullable Fault fault;
         private final MapReplica a = new MapReplica(1);
@@ -75,59 +76,66 @@ class MapFaultsTest {
         private final MapReplica c = new MapReplica(3);
         private final List<Siblings> hints = new ArrayList<>();
 
-        Schedule(@Nullable Fault fault) {
+        FaultScenario(@Nullable Fault fault) {
             this.fault = fault;
         }
 
-        private void leaveTotal(MapReplica replica, long amount) {
+        private void incrementAndRestart(MapReplica replica, long amount) {
             replica.increment("", amount);
-            replica.renew();
+            replica.renewIncarnation();
             replica.update(adding(MapEntry.flag("restarted")));
-            sync(a, b, c);
+            mergeAll(a, b, c);
         }
 
         /** Lists, waits for the proof, and returns what the replicas name. */
-        private List<TotalVersion> agree(long millis) {
-            List<MapReplica> asked = fault == Fault.NO_AGREE ? List.of(a) : List.of(a, b, c);
-            List<List<TotalVersion>> listed =
-                    asked.stream()
-                            .map(one ->
-                                    Folding.list(
-                                            one.siblings(),
-                                            fault == Fault.FOLDS_LIVE ? null : one.actor(),
-                                            fault == Fault.YOUNG_ID ? LATER_MILLIS : millis))
+        private List<CounterSubtotalVersion> totalsAllReplicasCanFold(long millis) {
+            List<MapReplica> consulted =
+                    fault == Fault.FOLDS_WITHOUT_AGREEMENT ? List.of(a) : List.of(a, b, c);
+            List<List<CounterSubtotalVersion>> candidatesByReplica =
+                    consulted.stream()
+                            .map(replica ->
+                                    CounterFolding.listCandidates(
+                                            replica.siblings(),
+                                            fault == Fault.FOLDS_ACTIVE_TOTAL
+                                                    ? null
+                                                    : replica.actor(),
+                                            fault == Fault.FOLDS_RECENT_REQUEST_ID
+                                                    ? AFTER_RETRY_WINDOW_MILLIS
+                                                    : millis))
                             .toList();
-            if (fault != Fault.NO_PROOF) {
+            if (fault != Fault.FOLDS_BEFORE_HINT_DELIVERY) {
                 hints.forEach(c::merge);
             }
-            List<TotalVersion> agreed = new ArrayList<>(listed.getFirst());
-            for (int i = 0; i < asked.size(); i++) {
-                agreed.retainAll(Folding.unchanged(asked.get(i).siblings(), listed.get(i)));
+            List<CounterSubtotalVersion> foldable = new ArrayList<>(candidatesByReplica.getFirst());
+            for (int i = 0; i < consulted.size(); i++) {
+                foldable.retainAll(
+                        CounterFolding.unchangedCandidates(
+                                consulted.get(i).siblings(), candidatesByReplica.get(i)));
             }
-            return agreed;
+            return foldable;
         }
 
         private void fold(long millis) {
-            if (fault != Fault.NO_FOLD) {
-                a.apply(new Fold(agree(millis), millis));
+            if (fault != Fault.NEVER_FOLDS) {
+                a.apply(new FoldCounters(totalsAllReplicasCanFold(millis), millis));
             }
         }
 
-        private void expect(long count) {
+        private void assertConvergesTo(long count) {
             hints.forEach(c::merge);
-            sync(a, b, c);
-            assertThat(a.count()).isEqualTo(count);
+            mergeAll(a, b, c);
+            assertThat(a.counterValue()).isEqualTo(count);
             assertThat(List.of(b.siblings(), c.siblings())).containsOnly(a.siblings());
         }
 
         /** Returns what a replica has sent before it crashed without syncing it. */
         private Siblings incrementAndCrash(MapReplica replica, long amount) {
-            RecordLookup synced = replica.held;
+            RecordLookup synced = replica.current;
             replica.increment("", amount);
             Siblings sent = replica.siblings();
-            replica.held = synced;
-            if (fault != Fault.KEEPS_ACTOR) {
-                replica.renew();
+            replica.current = synced;
+            if (fault != Fault.KEEPS_ACTOR_AFTER_CRASH) {
+                replica.renewIncarnation();
             }
             replica.update(adding(MapEntry.flag("restarted")));
             return sent;
@@ -137,68 +145,68 @@ class MapFaultsTest {
             a.increment("", 1);
             b.merge(incrementAndCrash(a, 2));
             a.increment("", 4);
-            expect(7);
+            assertConvergesTo(7);
         }
 
-        void aStaleReplicaRemoves() {
+        void staleReplicaRemovesAnElement() {
             b.update(adding(MapEntry.element("s", "x"), MapEntry.element("s", "y")));
-            CausalContext seen = b.siblings().context();
-            Siblings read =
-                    fault == Fault.NO_READ
+            CausalContext context = b.siblings().context();
+            Siblings readSiblings =
+                    fault == Fault.REMOVES_WITHOUT_READING
                             ? a.siblings()
-                            : fault == Fault.JOINS_CONTEXT
-                                    ? Siblings.of(seen, List.of())
+                            : fault == Fault.MERGES_CONTEXT_WITHOUT_VALUES
+                                    ? Siblings.of(context, List.of())
                                     : b.siblings();
-            a.update(removing(MapEntry.element("s", "x")), read, seen);
-            if (fault == Fault.NO_DOT) {
+            a.update(removing(MapEntry.element("s", "x")), readSiblings, context);
+            if (fault == Fault.REMOVES_WITHOUT_NEW_DOT) {
                 a.replace(
                         Siblings.of(
-                                seen,
+                                context,
                                 a.siblings().values().stream()
-                                        .filter(one -> !one.isTombstone())
+                                        .filter(sibling -> !sibling.isTombstone())
                                         .toList()));
             }
-            expect(0);
+            assertConvergesTo(0);
             assertThat(a.view().sets().get("s")).containsExactly("y");
         }
 
         void aRetryReachesAnotherReplica() {
-            String id = fault == Fault.ID_IN_TOTAL ? "" : "id";
+            String id = fault == Fault.IGNORES_REQUEST_ID ? "" : "id";
             a.increment(id, 1);
             b.increment(id, 1);
-            expect(1);
+            assertConvergesTo(1);
         }
 
         void aTotalGrowsAfterAFold() {
-            MapReplica coordinator = fault == Fault.STAND_IN ? new MapReplica(4) : b;
-            leaveTotal(a, 1);
+            MapReplica coordinator = fault == Fault.FALLBACK_COORDINATES ? new MapReplica(4) : b;
+            incrementAndRestart(a, 1);
             coordinator.increment("", 2);
-            sync(a, b, c, coordinator);
-            fold(LATER_MILLIS);
+            mergeAll(a, b, c, coordinator);
+            fold(AFTER_RETRY_WINDOW_MILLIS);
             coordinator.increment("", 4);
             c.merge(coordinator.siblings());
-            expect(7);
+            assertConvergesTo(7);
         }
 
         void replicasCrashOften() {
             for (int i = 0; i < 40; i++) {
-                leaveTotal(List.of(a, b, c).get(i % 3), 1);
+                incrementAndRestart(List.of(a, b, c).get(i % 3), 1);
             }
-            assertThat(Folding.isDue(a.siblings(), 3)).isTrue();
-            fold(LATER_MILLIS);
-            expect(40);
-            assertThat(Folding.isDue(a.siblings(), 3)).isFalse();
+            assertThat(CounterFolding.isDue(a.siblings(), 3)).isTrue();
+            fold(AFTER_RETRY_WINDOW_MILLIS);
+            assertConvergesTo(40);
+            assertThat(CounterFolding.isDue(a.siblings(), 3)).isFalse();
         }
 
         void aRetryFollowsAFold() {
             a.increment("id", 1);
-            sync(a, b, c);
-            fold(MapReplica.NOW_MILLIS + Folding.RETRY_MILLIS);
+            mergeAll(a, b, c);
+            fold(MapReplica.NOW_MILLIS + CounterFolding.RETRY_WINDOW_MILLIS);
             a.increment("id", 1);
-            expect(1);
+            assertConvergesTo(1);
         }
 
-        void anIdHasAnOldAndAYoungEntry() {
+        void requestIdHasAnExpiredAndARecentEntry() {
             a.increment("id", 1);
             Siblings first = a.siblings();
             b.apply(
@@ -208,66 +216,73 @@ class MapFaultsTest {
                             null,
                             0,
                             3,
-                            LATER_MILLIS - 1));
-            sync(a, b, c);
-            fold(LATER_MILLIS);
-            if (fault == Fault.SPLITS_ID) {
-                a.merge(Folding.fold(first, Folding.list(first, null, LATER_MILLIS)));
+                            AFTER_RETRY_WINDOW_MILLIS - 1));
+            mergeAll(a, b, c);
+            fold(AFTER_RETRY_WINDOW_MILLIS);
+            if (fault == Fault.FOLDS_PART_OF_REQUEST_ID) {
+                a.merge(
+                        CounterFolding.fold(
+                                first,
+                                CounterFolding.listCandidates(
+                                        first, null, AFTER_RETRY_WINDOW_MILLIS)));
             }
-            expect(1);
+            assertConvergesTo(1);
         }
 
-        void aLaterTotalWaitsInAHint() {
-            leaveTotal(a, 1);
+        void newerTotalExistsOnlyInAHint() {
+            incrementAndRestart(a, 1);
             b.increment("", 2);
-            sync(a, b, c);
+            mergeAll(a, b, c);
             hints.add(incrementAndCrash(b, 4));
-            fold(LATER_MILLIS);
-            expect(7);
+            fold(AFTER_RETRY_WINDOW_MILLIS);
+            assertConvergesTo(7);
         }
 
-        void aLaterTotalIsOnOneReplica() {
-            leaveTotal(a, 1);
+        void newerTotalExistsOnOnlyOneReplica() {
+            incrementAndRestart(a, 1);
             b.increment("", 2);
-            sync(a, b, c);
+            mergeAll(a, b, c);
             c.merge(incrementAndCrash(b, 4));
-            fold(LATER_MILLIS);
-            expect(7);
+            fold(AFTER_RETRY_WINDOW_MILLIS);
+            assertConvergesTo(7);
         }
 
-        void twoReplicasCouldFold() {
-            leaveTotal(a, 1);
-            leaveTotal(b, 2);
-            leaveTotal(c, 4);
-            List<TotalVersion> agreed = agree(LATER_MILLIS);
-            a.apply(new Fold(List.of(agreed.get(0), agreed.get(2)), LATER_MILLIS));
-            (fault == Fault.ANY_PROPOSER ? b : a)
-                    .apply(new Fold(agreed.subList(1, 3), LATER_MILLIS));
-            expect(7);
+        void twoFoldsCoverOverlappingTotals() {
+            incrementAndRestart(a, 1);
+            incrementAndRestart(b, 2);
+            incrementAndRestart(c, 4);
+            List<CounterSubtotalVersion> foldable =
+                    totalsAllReplicasCanFold(AFTER_RETRY_WINDOW_MILLIS);
+            a.apply(
+                    new FoldCounters(
+                            List.of(foldable.get(0), foldable.get(2)), AFTER_RETRY_WINDOW_MILLIS));
+            (fault == Fault.ANY_REPLICA_FOLDS ? b : a)
+                    .apply(new FoldCounters(foldable.subList(1, 3), AFTER_RETRY_WINDOW_MILLIS));
+            assertConvergesTo(7);
         }
 
         void aDeleteIsConcurrentWithAFold() {
-            leaveTotal(a, 1);
-            leaveTotal(b, 2);
-            fold(LATER_MILLIS);
-            if (fault == Fault.NEW_DOT) {
+            incrementAndRestart(a, 1);
+            incrementAndRestart(b, 2);
+            fold(AFTER_RETRY_WINDOW_MILLIS);
+            if (fault == Fault.FOLD_ISSUES_NEW_DOT) {
                 a.update(
                         new MapUpdate(
-                                List.of(MapEntry.counter("n", "", a.count())),
+                                List.of(MapEntry.counter("n", "", a.counterValue())),
                                 List.of(),
                                 List.of("n"),
                                 1 << 20));
             }
             b.write(Tombstone.TOMBSTONE, null);
-            expect(0);
+            assertConvergesTo(0);
         }
 
-        void aFoldChangesOnlyARevision() {
+        void foldThatKeepsAllDotsStillChangesTheDigest() {
             a.increment("id", 1);
-            sync(a, b, c);
-            fold(LATER_MILLIS);
+            mergeAll(a, b, c);
+            fold(AFTER_RETRY_WINDOW_MILLIS);
             if (!digest(a).equals(digest(b))) {
-                sync(a, b);
+                mergeAll(a, b);
             }
             assertThat(b.siblings()).isEqualTo(a.siblings());
         }
@@ -276,11 +291,11 @@ class MapFaultsTest {
             Siblings siblings = replica.siblings();
             List<Sibling> values =
                     siblings.values().stream()
-                            .map(one ->
-                                    fault == Fault.SAME_DIGEST
+                            .map(sibling ->
+                                    fault == Fault.DIGEST_IGNORES_FOLD
                                             ? new Sibling(
-                                                    one.dot(), 0, new Content("", new byte[0]))
-                                            : one)
+                                                    sibling.dot(), 0, new Content("", new byte[0]))
+                                            : sibling)
                             .toList();
             return VersionDigest.of(KEY, Siblings.of(siblings.context(), values), 3);
         }

@@ -16,7 +16,7 @@ final class MapReplica implements DotSource {
 
     static final long NOW_MILLIS = 1_800_000_000_000L;
 
-    RecordLookup held = RecordLookup.Missing.MISSING;
+    RecordLookup current = RecordLookup.Missing.MISSING;
     long wallMillis = NOW_MILLIS;
     private long incarnation;
     private long counter;
@@ -32,17 +32,17 @@ final class MapReplica implements DotSource {
     }
 
     @Override
-    public long last() {
+    public long lastCounter() {
         return counter;
     }
 
     @Override
-    public long next() {
+    public long nextCounter() {
         return ++counter;
     }
 
     @Override
-    public void renew() {
+    public void renewIncarnation() {
         incarnation++;
     }
 
@@ -59,15 +59,15 @@ final class MapReplica implements DotSource {
     }
 
     Change apply(Update update) {
-        Change change = update.apply(held, this);
+        Change change = update.apply(current, this);
         if (change instanceof Change.Store store) {
-            held = new RecordLookup.Found(store.record());
+            current = new RecordLookup.Found(store.record());
         }
         return change;
     }
 
-    Change update(MapUpdate update, Siblings read, @Nullable CausalContext seen) {
-        return apply(new MapWrite(update, read, seen, wallMillis, 3, NOW_MILLIS));
+    Change update(MapUpdate update, Siblings readSiblings, @Nullable CausalContext context) {
+        return apply(new MapWrite(update, readSiblings, context, wallMillis, 3, NOW_MILLIS));
     }
 
     /** Its removals find what this replica has. */
@@ -79,39 +79,40 @@ final class MapReplica implements DotSource {
         update(adding(MapEntry.counter("n", requestId, amount)));
     }
 
-    Change write(Value value, @Nullable CausalContext seen) {
+    Change write(Value value, @Nullable CausalContext context) {
         return apply(
-                new CoordinatedWrite(seen, value, wallMillis, 3, new SiblingLimits(100, 1 << 20)));
+                new CoordinatedWrite(
+                        context, value, wallMillis, 3, new SiblingLimits(100, 1 << 20)));
     }
 
-    void merge(Siblings other) {
-        apply(new Merge(new SharedRecord(other, 3), false));
+    void merge(Siblings peerSiblings) {
+        apply(new Merge(new ReplicatedRecord(peerSiblings, 3), false));
     }
 
     void replace(Siblings siblings) {
-        held = new RecordLookup.Found(new StoredRecord(siblings, 3, actor(), true));
+        current = new RecordLookup.Found(new StoredRecord(siblings, 3, actor(), true));
     }
 
     @Nullable Actor actor() {
-        return held instanceof RecordLookup.Found found ? found.record().actor() : null;
+        return current instanceof RecordLookup.Found found ? found.record().actor() : null;
     }
 
     Siblings siblings() {
-        return held.siblings();
+        return current.siblings();
     }
 
     MapView view() {
         return MapView.of(siblings());
     }
 
-    long count() {
+    long counterValue() {
         return view().counters().getOrDefault("n", BigInteger.ZERO).longValueExact();
     }
 
-    static void sync(MapReplica... replicas) {
-        for (MapReplica one : replicas) {
-            for (MapReplica other : replicas) {
-                other.merge(one.siblings());
+    static void mergeAll(MapReplica... replicas) {
+        for (MapReplica sender : replicas) {
+            for (MapReplica receiver : replicas) {
+                receiver.merge(sender.siblings());
             }
         }
     }

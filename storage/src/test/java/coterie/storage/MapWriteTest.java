@@ -2,12 +2,12 @@ package coterie.storage;
 
 import static coterie.storage.MapReplica.adding;
 import static coterie.storage.MapReplica.clearing;
+import static coterie.storage.MapReplica.mergeAll;
 import static coterie.storage.MapReplica.removing;
-import static coterie.storage.MapReplica.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.property.Property;
-import coterie.storage.map.Folding;
+import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
@@ -48,78 +48,79 @@ class MapWriteTest {
                     Set<Integer> ids = new HashSet<>();
                     long sum = 0;
                     for (int step = 0; step < 60; step++) {
-                        MapReplica one = replicas[random.nextInt(3)];
+                        MapReplica replica = replicas[random.nextInt(3)];
                         int number = random.nextInt(12);
                         MapEntry element = MapEntry.element("s", "e" + number % 3);
                         switch (random.nextInt(7)) {
                             case 0 -> {
-                                one.increment("", number - 5);
+                                replica.increment("", number - 5);
                                 sum += number - 5;
                             }
                             case 1 -> {
-                                one.increment("id" + number, number);
+                                replica.increment("id" + number, number);
                                 sum += ids.add(number) ? number : 0;
                             }
                             case 2 ->
-                                    one.update(adding(element, MapEntry.register("r", "" + step)));
+                                    replica.update(
+                                            adding(element, MapEntry.register("r", "" + step)));
                             case 3 ->
-                                    one.update(
+                                    replica.update(
                                             removing(element),
                                             inFlight.get(random.nextInt(inFlight.size())),
                                             null);
-                            case 4 -> one.renew();
-                            default -> one.merge(inFlight.get(random.nextInt(inFlight.size())));
+                            case 4 -> replica.renewIncarnation();
+                            default -> replica.merge(inFlight.get(random.nextInt(inFlight.size())));
                         }
-                        inFlight.add(one.siblings());
+                        inFlight.add(replica.siblings());
                     }
-                    sync(replicas);
+                    mergeAll(replicas);
                     inFlight.forEach(replicas[0]::merge);
 
-                    assertThat(replicas[0].count()).isEqualTo(sum);
+                    assertThat(replicas[0].counterValue()).isEqualTo(sum);
                     assertThat(Stream.of(replicas).map(MapReplica::siblings))
                             .containsOnly(replicas[1].siblings());
                 });
     }
 
     @Test
-    void anAddWinsOverAConcurrentRemovalAndARemovalStays() {
+    void addWinsOverConcurrentRemovalAndStaleMergeDoesNotUndoRemoval() {
         MapEntry milk = MapEntry.element("items", "milk");
         a.update(adding(TEA, milk, MapEntry.flag("open")));
-        Siblings old = a.siblings();
-        sync(a, b);
+        Siblings staleState = a.siblings();
+        mergeAll(a, b);
 
         a.update(removing(TEA, milk, MapEntry.flag("open")));
         b.update(adding(TEA, MapEntry.flag("open")));
-        sync(a, b);
-        a.merge(old);
+        mergeAll(a, b);
+        a.merge(staleState);
 
         assertThat(a.view().sets()).isEqualTo(Map.of("items", Set.of("tea")));
         assertThat(a.view().flags()).containsExactly("open");
     }
 
     @Test
-    void aContextLimitsRemovalsButCountersGoAsTheyWereRead() {
+    void clientContextLimitsRemovalOfSetElementsButNotOfCounters() {
         a.update(adding(MapEntry.element("n", "seen"), MapEntry.counter("n", "", 1)));
-        CausalContext seen = a.siblings().context();
+        CausalContext context = a.siblings().context();
         a.update(adding(MapEntry.element("n", "later"), MapEntry.counter("n", "", 1)));
 
-        a.update(clearing("n"), a.siblings(), seen);
+        a.update(clearing("n"), a.siblings(), context);
 
         assertThat(a.view().sets()).isEqualTo(Map.of("n", Set.of("later")));
         assertThat(a.view().counters()).isEmpty();
     }
 
     @Test
-    void anAssignmentReplacesWhatItHasSeenDespiteASlowClock() {
+    void registerWriteReplacesTheObservedValueDespiteASlowClock() {
         a.update(adding(MapEntry.register("r", "1")));
         MapReplica c = new MapReplica(3);
         c.wallMillis -= 5;
         c.update(adding(MapEntry.register("r", "3")));
-        sync(a, b);
+        mergeAll(a, b);
         b.wallMillis -= 60_000;
 
         b.update(adding(MapEntry.register("r", "2")));
-        sync(a, b, c);
+        mergeAll(a, b, c);
 
         assertThat(a.view().registers()).isEqualTo(Map.of("r", "2"));
     }
@@ -138,25 +139,25 @@ class MapWriteTest {
 
     @Test
     void aMapBeyondItsLimitsCannotGrowButCanChangeAndShrink() {
-        for (MapReplica one : List.of(a, b)) {
-            one.increment("", 1);
-            one.update(
+        for (MapReplica replica : List.of(a, b)) {
+            replica.increment("", 1);
+            replica.update(
                     adding(
                             IntStream.range(1, MapUpdate.MAX_ENTRIES)
-                                    .mapToObj(
-                                            i -> MapEntry.element("s", one.incarnation() + "/" + i))
+                                    .mapToObj(i ->
+                                            MapEntry.element("s", replica.incarnation() + "/" + i))
                                     .toArray(MapEntry[]::new)));
         }
         assertThat(a.update(adding(TEA)))
                 .isEqualTo(new Change.TooManySiblings(MapUpdate.MAX_ENTRIES));
-        sync(a, b);
+        mergeAll(a, b);
 
         a.increment("", 1);
         assertThat(a.update(new MapUpdate(List.of(), List.of(TEA), List.of(), 10)))
                 .isInstanceOf(Change.Store.class);
         a.update(clearing("s"));
 
-        assertThat(a.count()).isEqualTo(3);
+        assertThat(a.counterValue()).isEqualTo(3);
         assertThat(a.update(new MapUpdate(List.of(TEA), List.of(), List.of(), 10)))
                 .isEqualTo(new Change.SiblingsTooLarge(10));
     }
@@ -166,7 +167,7 @@ class MapWriteTest {
         MapReplica plain = new MapReplica(3);
         plain.write(PLAIN, null);
         a.update(adding(TEA));
-        sync(a, b);
+        mergeAll(a, b);
 
         assertThat(plain.update(adding(TEA))).isEqualTo(Change.WrongType.WRONG_TYPE);
         assertThat(a.write(PLAIN, a.siblings().context())).isEqualTo(Change.WrongType.WRONG_TYPE);
@@ -176,12 +177,14 @@ class MapWriteTest {
     }
 
     @Test
-    void aDeltaNeverTakesAFoldedTotalFromTheReceiver() {
+    void deltaCarriesFoldedCounterTotalInsteadOfReusingTheReceiversValue() {
         String field = "n".repeat(200);
         a.update(adding(MapEntry.counter(field, "one", 1)));
         a.update(adding(MapEntry.counter(field, "two", 2), MapEntry.element("s", "x".repeat(300))));
-        sync(a, b);
-        a.apply(new Fold(Folding.list(a.siblings(), null, Long.MAX_VALUE), 0));
+        mergeAll(a, b);
+        a.apply(
+                new FoldCounters(
+                        CounterFolding.listCandidates(a.siblings(), null, Long.MAX_VALUE), 0));
 
         b.apply(
                 new MergeDelta(
@@ -192,15 +195,15 @@ class MapWriteTest {
 
     @Test
     void manyCountersAreDueForFoldingLongBeforeTheMapIsFull() {
-        MapUpdate all =
+        MapUpdate incrementAll =
                 adding(
                         IntStream.range(0, 1_000)
                                 .mapToObj(i -> MapEntry.counter("n" + i, "", 1))
                                 .toArray(MapEntry[]::new));
         for (int actors = 1; actors <= 5; actors++) {
-            a.renew();
-            a.update(all);
-            assertThat(Folding.isDue(a.siblings(), 3)).isEqualTo(actors == 5);
+            a.renewIncarnation();
+            a.update(incrementAll);
+            assertThat(CounterFolding.isDue(a.siblings(), 3)).isEqualTo(actors == 5);
         }
     }
 

@@ -21,17 +21,17 @@ final class RangeModel {
     private static final byte[] ALPHABET = {0, '/', '0', (byte) 0xFF};
 
     private final SplittableRandom random = new SplittableRandom(1);
-    private final SortedMap<Key, String> cells = new TreeMap<>();
+    private final SortedMap<Key, String> registers = new TreeMap<>();
     private final SortedMap<Key, Siblings> records = new TreeMap<>();
-    private final EngineProbe engine;
-    private final CellProbe probe;
+    private final EngineProbe engineProbe;
+    private final RegisterRowProbe registerProbe;
 
     RangeModel(EngineHarness harness) {
-        this.engine = new EngineProbe(harness);
-        this.probe = new CellProbe(harness);
+        this.engineProbe = new EngineProbe(harness);
+        this.registerProbe = new RegisterRowProbe(harness);
     }
 
-    private byte[] bytes(int minLength, int maxLength) {
+    private byte[] randomBytes(int minLength, int maxLength) {
         byte[] bytes = new byte[random.nextInt(minLength, maxLength + 1)];
         for (int i = 0; i < bytes.length; i++) {
             bytes[i] = ALPHABET[random.nextInt(ALPHABET.length)];
@@ -39,75 +39,86 @@ final class RangeModel {
         return bytes;
     }
 
-    private byte[] name() {
-        byte[] start = bytes(1, 3);
+    private byte[] randomKeyBytes() {
+        byte[] start = randomBytes(1, 3);
         byte[] name =
                 Arrays.copyOf(start, random.nextInt(8) == 0 ? Key.MAX_KEY_BYTES : start.length);
         Arrays.fill(name, start.length, name.length, (byte) 0xFF);
         return name;
     }
 
-    private String bucket() {
+    private String randomBucket() {
         return BUCKETS.get(random.nextInt(BUCKETS.size()));
     }
 
-    void change() {
-        Key key = Key.of(bucket(), name());
+    void applyRandomChange() {
+        Key key = Key.of(randomBucket(), randomKeyBytes());
         String text = random.nextInt(4) == 0 ? null : "v" + random.nextInt();
-        cells.compute(key, (_, _) -> text);
-        probe.change(
+        registers.compute(key, (_, _) -> text);
+        registerProbe.update(
                 EngineHarness.PARTITIONER.of(key),
-                text == null ? CellProbe.remove(key) : CellProbe.put(key, text));
+                text == null ? RegisterRowProbe.remove(key) : RegisterRowProbe.put(key, text));
         Update update =
                 text == null && records.containsKey(key)
                         ? EngineProbe.delete()
                         : EngineProbe.write(null, "v");
-        records.put(key, engine.store(key, update).siblings());
+        records.put(key, engineProbe.store(key, update).siblings());
     }
 
-    void check() {
+    void checkRandomRange() {
         KeyRange range =
                 new KeyRange(
-                        bucket(),
+                        randomBucket(),
                         PartitionId.of(random.nextInt(2)),
-                        bytes(0, 2),
-                        random.nextInt(3) == 0 ? name() : null,
-                        random.nextInt(3) == 0 ? name() : null,
+                        randomBytes(0, 2),
+                        random.nextInt(3) == 0 ? randomKeyBytes() : null,
+                        random.nextInt(3) == 0 ? randomKeyBytes() : null,
                         random.nextBoolean());
-        int rows = random.nextInt(1, 6);
-        long bytes = random.nextLong(1, 500);
+        int maxRows = random.nextInt(1, 6);
+        long maxBytes = random.nextLong(1, 500);
         assertThat(
-                        all(
+                        readAllPages(
                                 range,
-                                rows,
-                                rest ->
-                                        engine.scan(new RangeScan.OfCells(rest, rows, bytes))
+                                maxRows,
+                                remainingRange ->
+                                        engineProbe
+                                                .scan(
+                                                        new RangeScan.OfRegisters(
+                                                                remainingRange, maxRows, maxBytes))
                                                 .page()))
-                .map(entry -> Map.entry(entry.key(), CellProbe.text(entry.cell())))
-                .isEqualTo(within(range, cells));
+                .map(entry -> Map.entry(entry.key(), RegisterRowProbe.text(entry.row())))
+                .isEqualTo(within(range, registers));
         assertThat(
-                        all(
+                        readAllPages(
                                 range,
-                                rows,
-                                rest -> engine.scan(new RangeScan.OfRecords(rest, rows, bytes))))
-                .map(entry -> Map.entry(entry.key(), entry.held().siblings()))
+                                maxRows,
+                                remainingRange ->
+                                        engineProbe.scan(
+                                                new RangeScan.OfRecords(
+                                                        remainingRange, maxRows, maxBytes))))
+                .map(entry -> Map.entry(entry.key(), entry.lookup().siblings()))
                 .isEqualTo(within(range, records));
     }
 
-    private <E> List<E> all(KeyRange range, int rows, Function<KeyRange, Page<E, Key>> scan) {
+    private <E> List<E> readAllPages(
+            KeyRange range, int maxRows, Function<KeyRange, Page<E, Key>> scan) {
         List<E> entries = new ArrayList<>();
-        for (KeyRange rest = range; rest != null && entries.size() <= records.size(); ) {
-            Page<E, Key> page = scan.apply(rest);
-            assertThat(page.entries()).hasSizeLessThanOrEqualTo(rows);
+        for (KeyRange remainingRange = range;
+                remainingRange != null && entries.size() <= records.size(); ) {
+            Page<E, Key> page = scan.apply(remainingRange);
+            assertThat(page.entries()).hasSizeLessThanOrEqualTo(maxRows);
             entries.addAll(page.entries());
-            rest = page.resumeAfter() == null ? null : rest.after(page.resumeAfter().bytes());
+            remainingRange =
+                    page.resumeAfter() == null
+                            ? null
+                            : remainingRange.after(page.resumeAfter().bytes());
         }
         return entries;
     }
 
-    private static <V> List<Map.Entry<Key, V>> within(KeyRange range, SortedMap<Key, V> all) {
+    private static <V> List<Map.Entry<Key, V>> within(KeyRange range, SortedMap<Key, V> model) {
         List<Map.Entry<Key, V>> entries =
-                all.entrySet().stream().filter(one -> contains(range, one.getKey())).toList();
+                model.entrySet().stream().filter(entry -> contains(range, entry.getKey())).toList();
         return range.reverse() ? entries.reversed() : entries;
     }
 

@@ -27,20 +27,20 @@ final class ReplicaModel implements DotSource {
      * What a client, a message or a replica knows: the real thing, and the set of dots it stands
      * for.
      */
-    record Known(CausalContext context, Set<Dot> dots) {
-        static final Known NOTHING = new Known(CausalContext.EMPTY, Set.of());
+    record ModelContext(CausalContext context, Set<Dot> dots) {
+        static final ModelContext EMPTY = new ModelContext(CausalContext.EMPTY, Set.of());
     }
 
     /** All of a replica's state, or of a message that carries it. */
-    record State(RecordLookup held, Set<Dot> history, Set<Dot> present, long sequence) {
+    record State(RecordLookup current, Set<Dot> seenDots, Set<Dot> siblingDots, long sequence) {
         static final State NEW = new State(RecordLookup.Missing.MISSING, Set.of(), Set.of(), 0);
 
         Siblings siblings() {
-            return held.siblings();
+            return current.siblings();
         }
 
-        Known known() {
-            return new Known(siblings().context(), history);
+        ModelContext context() {
+            return new ModelContext(siblings().context(), seenDots);
         }
     }
 
@@ -62,15 +62,24 @@ final class ReplicaModel implements DotSource {
     /**
      * A client's write.
      *
-     * @param seen what the client has seen, or null for no context
+     * @param clientContext what the client has seen, or null for no context
      * @param superseded collects what some client has covered
      * @param written collects what was written
      * @return what the client may claim now
      */
-    Known write(@Nullable Known seen, Value value, Set<Dot> superseded, Set<Sibling> written) {
+    ModelContext write(
+            @Nullable ModelContext clientContext,
+            Value value,
+            Set<Dot> superseded,
+            Set<Sibling> written) {
         CoordinatedWrite write =
-                new CoordinatedWrite(seen == null ? null : seen.context(), value, 7, 3, UNLIMITED);
-        Change change = write.apply(state.held(), this);
+                new CoordinatedWrite(
+                        clientContext == null ? null : clientContext.context(),
+                        value,
+                        7,
+                        3,
+                        UNLIMITED);
+        Change change = write.apply(state.current(), this);
         assertThat(change).isInstanceOf(Change.Store.class);
         Change.Store store = (Change.Store) change;
         Dot dot =
@@ -81,45 +90,55 @@ final class ReplicaModel implements DotSource {
                                         && candidate.actor().incarnation() == incarnation)
                         .findFirst()
                         .orElseThrow();
-        boolean coversHeld =
-                seen == null && (value instanceof Tombstone || state.siblings().isAbsent());
-        Set<Dot> covered = coversHeld ? state.history() : seen == null ? Set.of() : seen.dots();
-        Set<Dot> present = new TreeSet<>(state.present());
-        present.removeAll(covered);
-        boolean sawAll = present.isEmpty();
-        present.add(dot);
-        Set<Dot> history = union(union(state.history(), covered), Set.of(dot));
+        boolean coversAllLocal =
+                clientContext == null
+                        && (value instanceof Tombstone || state.siblings().isAbsent());
+        Set<Dot> covered =
+                coversAllLocal
+                        ? state.seenDots()
+                        : clientContext == null ? Set.of() : clientContext.dots();
+        Set<Dot> siblingDots = new TreeSet<>(state.siblingDots());
+        siblingDots.removeAll(covered);
+        boolean replacedAllSiblings = siblingDots.isEmpty();
+        siblingDots.add(dot);
+        Set<Dot> seenDots = union(union(state.seenDots(), covered), Set.of(dot));
         superseded.addAll(covered);
         written.add(new Sibling(dot, 7, value));
-        become(new RecordLookup.Found(store.record()), history, present);
-        return new Known(store.answer(), sawAll ? history : union(covered, Set.of(dot)));
+        setState(new RecordLookup.Found(store.record()), seenDots, siblingDots);
+        return new ModelContext(
+                store.clientContext(),
+                replacedAllSiblings ? seenDots : union(covered, Set.of(dot)));
     }
 
     void merge(State other) {
-        Set<Dot> present = new TreeSet<>();
-        for (Dot dot : union(state.present(), other.present())) {
-            boolean both = state.present().contains(dot) && other.present().contains(dot);
-            boolean newHere = !state.history().contains(dot);
-            boolean newThere = !other.history().contains(dot);
-            if (both || newHere || newThere) {
-                present.add(dot);
+        Set<Dot> siblingDots = new TreeSet<>();
+        for (Dot dot : union(state.siblingDots(), other.siblingDots())) {
+            boolean isOnBothSides =
+                    state.siblingDots().contains(dot) && other.siblingDots().contains(dot);
+            boolean isUnseenLocally = !state.seenDots().contains(dot);
+            boolean isUnseenByPeer = !other.seenDots().contains(dot);
+            if (isOnBothSides || isUnseenLocally || isUnseenByPeer) {
+                siblingDots.add(dot);
             }
         }
         StoredRecord record =
-                switch (new Merge(new SharedRecord(other.siblings(), 3), false)
-                        .apply(state.held(), this)) {
+                switch (new Merge(new ReplicatedRecord(other.siblings(), 3), false)
+                        .apply(state.current(), this)) {
                     case Change.Store store -> store.record();
-                    case Change.Keep keep -> keep.record();
-                    case Change.Remove _, Change.Differs _, Change.Dropped _ ->
+                    case Change.Unchanged keep -> keep.record();
+                    case Change.Remove _, Change.VersionMismatch _, Change.HintDropped _ ->
                             throw new AssertionError("no merge does so");
                     case Change.WriteRejection rejection ->
                             throw new AssertionError("refused: " + rejection);
                 };
-        become(new RecordLookup.Found(record), union(state.history(), other.history()), present);
+        setState(
+                new RecordLookup.Found(record),
+                union(state.seenDots(), other.seenDots()),
+                siblingDots);
     }
 
-    private void become(RecordLookup held, Set<Dot> history, Set<Dot> present) {
-        state = new State(held, history, present, sequence);
+    private void setState(RecordLookup current, Set<Dot> seenDots, Set<Dot> siblingDots) {
+        state = new State(current, seenDots, siblingDots, sequence);
     }
 
     void sync() {
@@ -130,19 +149,19 @@ final class ReplicaModel implements DotSource {
     void crash() {
         state = synced;
         sequence = synced.sequence();
-        renew();
+        renewIncarnation();
     }
 
     /** The disk damages the record; the sequence and the incarnation stay. */
-    void damage() {
-        become(RecordLookup.Damaged.DAMAGED, Set.of(), Set.of());
+    void corruptRecord() {
+        setState(RecordLookup.Corrupt.CORRUPT, Set.of(), Set.of());
         sync();
     }
 
-    static Set<Dot> union(Set<Dot> one, Set<Dot> other) {
-        Set<Dot> both = new TreeSet<>(one);
-        both.addAll(other);
-        return both;
+    static Set<Dot> union(Set<Dot> first, Set<Dot> second) {
+        Set<Dot> union = new TreeSet<>(first);
+        union.addAll(second);
+        return union;
     }
 
     @Override
@@ -151,19 +170,19 @@ final class ReplicaModel implements DotSource {
     }
 
     @Override
-    public long last() {
+    public long lastCounter() {
         return sequence;
     }
 
     @Override
-    public long next() {
+    public long nextCounter() {
         // The shard's other keys take dots of the same sequence.
         sequence += 1 + random.nextInt(3);
         return sequence;
     }
 
     @Override
-    public void renew() {
+    public void renewIncarnation() {
         incarnation = random.nextLong();
     }
 }

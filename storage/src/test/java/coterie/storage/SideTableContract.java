@@ -28,10 +28,10 @@ public abstract class SideTableContract {
 
     private static final Key KEY = key("k");
     private static final NodeId PEER = new NodeId("n2");
-    private static final PendingRepair MISSED =
+    private static final PendingRepair MISSED_HINT_REPAIR =
             new PendingRepair(PartitionId.of(1), PEER, Reason.MISSED_HINT);
-    private static final PendingRepair EMPTY =
-            new PendingRepair(PartitionId.of(0), PEER, Reason.EMPTY_START);
+    private static final PendingRepair DATA_LOSS_REPAIR =
+            new PendingRepair(PartitionId.of(0), PEER, Reason.POSSIBLE_DATA_LOSS);
 
     private EngineHarness harness;
     private EngineProbe probe;
@@ -40,8 +40,8 @@ public abstract class SideTableContract {
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
-    void openWide() {
-        harness = open(Bounds.WIDE);
+    void openEngine() {
+        harness = open(Bounds.GENEROUS);
         probe = new EngineProbe(harness);
     }
 
@@ -50,12 +50,12 @@ public abstract class SideTableContract {
         harness.close();
     }
 
-    private long notedBy(PendingRepair owed) {
-        return Objects.requireNonNull(harness.engine().owed().get(owed));
+    private long commitOf(PendingRepair pendingRepair) {
+        return Objects.requireNonNull(harness.engine().pendingRepairs().get(pendingRepair));
     }
 
-    private ExpectedVersion expected(Key key) {
-        return ExpectedVersion.of(key, probe.found(key));
+    private ExpectedVersion currentVersion(Key key) {
+        return ExpectedVersion.of(key, probe.readExisting(key));
     }
 
     private TombstoneScan.Entry onlyTombstone(Key key) {
@@ -65,111 +65,124 @@ public abstract class SideTableContract {
     }
 
     @Test
-    void aNewShardHasStartedEmptyUntilThatIsAcknowledgedTogetherWithAllThatIsOwed() {
-        assertThat(harness.engine().startedEmpty()).isTrue();
+    void dataLossFlagPersistsUntilAcknowledgedWithItsRepairs() {
+        assertThat(harness.engine().mayHaveLostData()).isTrue();
         harness.crash();
-        assertThat(harness.engine().startedEmpty()).isTrue();
+        assertThat(harness.engine().mayHaveLostData()).isTrue();
         harness.restart();
-        assertThat(harness.engine().startedEmpty()).isTrue();
+        assertThat(harness.engine().mayHaveLostData()).isTrue();
 
-        probe.change(new PendingRepairChange.AcknowledgeStart(List.of(EMPTY, MISSED)));
+        probe.updatePendingRepairs(
+                new PendingRepairChange.AcknowledgeDataLoss(
+                        List.of(DATA_LOSS_REPAIR, MISSED_HINT_REPAIR)));
 
-        assertThat(harness.engine().startedEmpty()).isFalse();
+        assertThat(harness.engine().mayHaveLostData()).isFalse();
         harness.crash();
-        assertThat(harness.engine().startedEmpty()).isFalse();
-        assertThat(harness.engine().owed().keySet()).containsExactly(EMPTY, MISSED);
+        assertThat(harness.engine().mayHaveLostData()).isFalse();
+        assertThat(harness.engine().pendingRepairs().keySet())
+                .containsExactly(DATA_LOSS_REPAIR, MISSED_HINT_REPAIR);
     }
 
     @Test
-    void aShardThatHasForgottenSomethingCountsAsStartedEmptyUnderANewIncarnation() {
-        probe.change(new PendingRepairChange.AcknowledgeStart(List.of()));
+    void rollbackSetsTheDataLossFlagAndRenewsTheIncarnation() {
+        probe.updatePendingRepairs(new PendingRepairChange.AcknowledgeDataLoss(List.of()));
         long incarnation = harness.engine().incarnation();
 
-        probe.change(new PendingRepairChange.Forgot());
+        probe.updatePendingRepairs(new PendingRepairChange.RecordRollback());
 
-        assertThat(harness.engine().startedEmpty()).isTrue();
+        assertThat(harness.engine().mayHaveLostData()).isTrue();
         assertThat(harness.engine().incarnation()).isNotEqualTo(incarnation);
         harness.crash();
-        assertThat(harness.engine().startedEmpty()).isTrue();
-        probe.change(new PendingRepairChange.AcknowledgeStart(List.of(EMPTY)));
-        assertThat(harness.engine().startedEmpty()).isFalse();
+        assertThat(harness.engine().mayHaveLostData()).isTrue();
+        probe.updatePendingRepairs(
+                new PendingRepairChange.AcknowledgeDataLoss(List.of(DATA_LOSS_REPAIR)));
+        assertThat(harness.engine().mayHaveLostData()).isFalse();
     }
 
     @Test
-    void whatIsOwedOutlastsACrashUntilItIsSettled() {
-        probe.change(new PendingRepairChange.Note(MISSED));
-        long noted = notedBy(MISSED);
+    void pendingRepairSurvivesACrashUntilMarkedRepaired() {
+        probe.updatePendingRepairs(new PendingRepairChange.MarkPending(MISSED_HINT_REPAIR));
+        long markedCommit = commitOf(MISSED_HINT_REPAIR);
         harness.crash();
-        assertThat(harness.engine().owed()).containsOnlyKeys(MISSED).containsEntry(MISSED, noted);
+        assertThat(harness.engine().pendingRepairs())
+                .containsOnlyKeys(MISSED_HINT_REPAIR)
+                .containsEntry(MISSED_HINT_REPAIR, markedCommit);
 
-        probe.change(new PendingRepairChange.Settle(MISSED, noted));
-        assertThat(harness.engine().owed()).isEmpty();
+        probe.updatePendingRepairs(
+                new PendingRepairChange.MarkRepaired(MISSED_HINT_REPAIR, markedCommit));
+        assertThat(harness.engine().pendingRepairs()).isEmpty();
         harness.restart();
-        assertThat(harness.engine().owed()).isEmpty();
+        assertThat(harness.engine().pendingRepairs()).isEmpty();
     }
 
     @Test
-    void whatWasNotedAnewAfterTheComparisonStaysOwed() {
-        probe.change(new PendingRepairChange.Note(MISSED));
-        long compared = notedBy(MISSED);
-        probe.change(new PendingRepairChange.Note(MISSED));
-        long again = notedBy(MISSED);
-        assertThat(again).isGreaterThan(compared);
+    void repairStaysPendingIfMarkedAgainAfterTheRepairSession() {
+        probe.updatePendingRepairs(new PendingRepairChange.MarkPending(MISSED_HINT_REPAIR));
+        long repairedCommit = commitOf(MISSED_HINT_REPAIR);
+        probe.updatePendingRepairs(new PendingRepairChange.MarkPending(MISSED_HINT_REPAIR));
+        long laterCommit = commitOf(MISSED_HINT_REPAIR);
+        assertThat(laterCommit).isGreaterThan(repairedCommit);
 
-        probe.change(new PendingRepairChange.Settle(MISSED, compared));
-        assertThat(harness.engine().owed()).containsEntry(MISSED, again);
-        probe.change(new PendingRepairChange.Settle(MISSED, again));
-        assertThat(harness.engine().owed()).isEmpty();
+        probe.updatePendingRepairs(
+                new PendingRepairChange.MarkRepaired(MISSED_HINT_REPAIR, repairedCommit));
+        assertThat(harness.engine().pendingRepairs())
+                .containsEntry(MISSED_HINT_REPAIR, laterCommit);
+        probe.updatePendingRepairs(
+                new PendingRepairChange.MarkRepaired(MISSED_HINT_REPAIR, laterCommit));
+        assertThat(harness.engine().pendingRepairs()).isEmpty();
     }
 
     @Test
-    void whatIsOwedIsTakenEvenWhenTheQueueIsFull() {
+    void pendingRepairIsAcceptedWhenTheQueueIsFull() {
         harness.close();
-        harness = open(new Bounds(1, Bounds.WIDE.capacityBytes(), Bounds.WIDE.hintBytes()));
+        harness = open(new Bounds(1, Bounds.GENEROUS.capacityBytes(), Bounds.GENEROUS.hintBytes()));
         probe = new EngineProbe(harness);
         List<Boolean> durable = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
+        harness.withWriterBlocked(() -> {
             probe.send(KEY, write(null, "v"));
-            harness.engine().change(new PendingRepairChange.Note(MISSED), () -> durable.add(true));
+            harness.engine()
+                    .updatePendingRepairs(
+                            new PendingRepairChange.MarkPending(MISSED_HINT_REPAIR),
+                            () -> durable.add(true));
         });
         harness.runUntil(() -> !durable.isEmpty());
-        assertThat(harness.engine().owed()).containsOnlyKeys(MISSED);
+        assertThat(harness.engine().pendingRepairs()).containsOnlyKeys(MISSED_HINT_REPAIR);
     }
 
     @Test
-    void commitsAreCountedAcrossRestarts() {
-        probe.change(new PendingRepairChange.Note(MISSED));
-        long first = notedBy(MISSED);
+    void commitNumbersIncreaseAcrossRestarts() {
+        probe.updatePendingRepairs(new PendingRepairChange.MarkPending(MISSED_HINT_REPAIR));
+        long first = commitOf(MISSED_HINT_REPAIR);
         harness.restart();
-        probe.change(new PendingRepairChange.Note(EMPTY));
+        probe.updatePendingRepairs(new PendingRepairChange.MarkPending(DATA_LOSS_REPAIR));
         harness.crash();
-        long second = notedBy(EMPTY);
+        long second = commitOf(DATA_LOSS_REPAIR);
         assertThat(second).isGreaterThan(first);
-        probe.change(new PendingRepairChange.Note(MISSED));
-        assertThat(notedBy(MISSED)).isGreaterThan(second);
+        probe.updatePendingRepairs(new PendingRepairChange.MarkPending(MISSED_HINT_REPAIR));
+        assertThat(commitOf(MISSED_HINT_REPAIR)).isGreaterThan(second);
     }
 
     @Test
-    void aRecordOfNothingButTombstonesIsListedWithItsCommitAndTimeAndSurvivesARestart() {
-        harness.wallMillis(5_000);
+    void tombstoneIsDurablyIndexedWithItsCommitAndTime() {
+        harness.setWallMillis(5_000);
         StoredRecord live = probe.store(KEY, write(null, "v"));
         assertThat(probe.tombstones(PARTITIONER.of(KEY), 10)).isEmpty();
         probe.store(KEY, delete());
 
-        TombstoneScan.Entry listed = onlyTombstone(KEY);
-        assertThat(listed.storedAtMillis()).isEqualTo(5_000);
-        assertThat(listed.commit()).isPositive();
+        TombstoneScan.Entry indexed = onlyTombstone(KEY);
+        assertThat(indexed.storedAtMillis()).isEqualTo(5_000);
+        assertThat(indexed.commit()).isPositive();
         harness.crash();
-        assertThat(onlyTombstone(KEY)).isEqualTo(listed);
-        assertThat(live.copies()).isEqualTo(3);
+        assertThat(onlyTombstone(KEY)).isEqualTo(indexed);
+        assertThat(live.replicaCount()).isEqualTo(3);
     }
 
     @Test
-    void deletingAgainListsTheTombstoneUnderTheLaterCommitAndTime() {
-        harness.wallMillis(5_000);
+    void secondDeleteUpdatesTheIndexedCommitAndTime() {
+        harness.setWallMillis(5_000);
         probe.store(KEY, delete());
         long first = onlyTombstone(KEY).commit();
-        harness.wallMillis(6_000);
+        harness.setWallMillis(6_000);
         probe.store(KEY, delete());
 
         assertThat(onlyTombstone(KEY).commit()).isGreaterThan(first);
@@ -177,64 +190,62 @@ public abstract class SideTableContract {
     }
 
     @Test
-    void writingOverATombstoneTakesItOffTheListAlsoWithinOneTransaction() {
+    void overwrittenTombstoneIsRemovedFromTheIndexEvenWithinOneBatch() {
         probe.store(KEY, delete());
         probe.store(KEY, write(null, "alive"));
         assertThat(probe.tombstones(PARTITIONER.of(KEY), 10)).isEmpty();
 
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
-            heard.add(probe.send(KEY, delete()));
-            heard.add(probe.send(KEY, write(null, "alive again")));
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
+            listeners.add(probe.send(KEY, delete()));
+            listeners.add(probe.send(KEY, write(null, "alive again")));
         });
-        heard.forEach(probe::outcome);
+        listeners.forEach(probe::awaitOutcome);
         assertThat(probe.tombstones(PARTITIONER.of(KEY), 10)).isEmpty();
     }
 
     @Test
-    void aDamagedTombstoneThatIsWrittenOverIsNoLongerListed() {
+    void overwrittenCorruptTombstoneIsRemovedFromTheIndex() {
         probe.store(KEY, delete());
-        harness.damage(KEY);
+        harness.corruptRecord(KEY);
         probe.store(KEY, write(null, "alive"));
         assertThat(probe.tombstones(PARTITIONER.of(KEY), 10)).isEmpty();
     }
 
     @Test
-    void tombstonesAreReadInPagesOfTheirPartition() {
+    void tombstonesAreScannedInPagesByPartition() {
         List<Key> keys = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             Key key = key("k" + i);
             probe.store(key, delete());
             keys.add(key);
         }
-        List<Key> listed = new ArrayList<>();
+        List<Key> indexed = new ArrayList<>();
         for (PartitionId partition : PARTITIONER.all()) {
             for (TombstoneScan.Entry entry : probe.tombstones(partition, 4)) {
                 assertThat(PARTITIONER.of(entry.key())).isEqualTo(partition);
-                listed.add(entry.key());
+                indexed.add(entry.key());
             }
         }
-        assertThat(listed).containsExactlyInAnyOrderElementsOf(keys);
+        assertThat(indexed).containsExactlyInAnyOrderElementsOf(keys);
     }
 
     @Test
-    void aCollectedRecordIsGoneWithItsListingAndItsTombstone() {
+    void purgeRemovesTheRecordAndItsIndexEntries() {
         probe.store(KEY, write(null, "v"));
         probe.store(KEY, delete());
 
-        assertThat(probe.change(KEY, new Purge(expected(KEY)))).isEqualTo(Change.Remove.REMOVE);
+        assertThat(probe.apply(KEY, new Purge(currentVersion(KEY))))
+                .isEqualTo(Change.Remove.REMOVE);
 
-        assertGone(KEY);
+        assertFullyRemoved(KEY);
         harness.crash();
-        assertGone(KEY);
-        assertThat(
-                        probe.change(
-                                KEY,
-                                new Purge(ExpectedVersion.of(KEY, probe.store(KEY, delete())))))
+        assertFullyRemoved(KEY);
+        assertThat(probe.apply(KEY, new Purge(ExpectedVersion.of(KEY, probe.store(KEY, delete())))))
                 .isEqualTo(Change.Remove.REMOVE);
     }
 
-    private void assertGone(Key key) {
+    private void assertFullyRemoved(Key key) {
         PartitionId partition = PARTITIONER.of(key);
         assertThat(probe.read(key)).isEqualTo(RecordLookup.Missing.MISSING);
         assertThat(probe.scanAll(partition, 10, 1 << 20)).isEmpty();
@@ -244,20 +255,20 @@ public abstract class SideTableContract {
     }
 
     @Test
-    void aRecordMadeAnewAfterItsCollectionHasANewActor() {
+    void recordRecreatedAfterPurgeHasANewActor() {
         probe.store(KEY, write(null, "v"));
         StoredRecord deleted = probe.store(KEY, delete());
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
-            heard.add(probe.send(KEY, new Purge(ExpectedVersion.of(KEY, deleted))));
-            heard.add(probe.send(KEY, write(null, "anew")));
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
+            listeners.add(probe.send(KEY, new Purge(ExpectedVersion.of(KEY, deleted))));
+            listeners.add(probe.send(KEY, write(null, "anew")));
         });
-        heard.forEach(probe::outcome);
+        listeners.forEach(probe::awaitOutcome);
 
-        StoredRecord fromScratch = probe.found(KEY);
-        assertThat(fromScratch.actor()).isNotEqualTo(deleted.actor());
+        StoredRecord recreated = probe.readExisting(KEY);
+        assertThat(recreated.actor()).isNotEqualTo(deleted.actor());
         assertThat(
-                        fromScratch
+                        recreated
                                 .siblings()
                                 .context()
                                 .covers(deleted.siblings().values().getFirst().dot()))
@@ -265,73 +276,73 @@ public abstract class SideTableContract {
         assertThat(probe.listAll(PARTITIONER.of(KEY), KEY.bucket(), new byte[0], null, 10))
                 .containsExactly(KEY.bytes());
         harness.restart();
-        assertThat(probe.found(KEY)).isEqualTo(fromScratch);
+        assertThat(probe.readExisting(KEY)).isEqualTo(recreated);
         assertThat(probe.listAll(PARTITIONER.of(KEY), KEY.bucket(), new byte[0], null, 10))
                 .containsExactly(KEY.bytes());
     }
 
     @Test
-    void whatHasChangedOrLivesOrIsDamagedIsNotCollected() {
+    void changedLiveOrCorruptRecordIsNotPurged() {
         StoredRecord live = probe.store(KEY, write(null, "v"));
-        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, live))))
-                .isEqualTo(Change.Differs.DIFFERS);
+        assertThat(probe.apply(KEY, new Purge(ExpectedVersion.of(KEY, live))))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
 
         StoredRecord deleted = probe.store(KEY, delete());
-        StoredRecord again = probe.store(KEY, delete());
-        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, deleted))))
-                .isEqualTo(Change.Differs.DIFFERS);
-        harness.damage(KEY);
-        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, again))))
-                .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Damaged.DAMAGED);
+        StoredRecord deletedAgain = probe.store(KEY, delete());
+        assertThat(probe.apply(KEY, new Purge(ExpectedVersion.of(KEY, deleted))))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
+        harness.corruptRecord(KEY);
+        assertThat(probe.apply(KEY, new Purge(ExpectedVersion.of(KEY, deletedAgain))))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Corrupt.CORRUPT);
     }
 
     @Test
-    void anUnverifiedRecordIsNotCollected() {
+    void unverifiedRecordIsNotPurged() {
         probe.store(KEY, write(null, "v"));
-        harness.damage(KEY);
+        harness.corruptRecord(KEY);
         StoredRecord unverified = probe.store(KEY, delete());
         assertThat(unverified.verified()).isFalse();
-        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, unverified))))
-                .isEqualTo(Change.Differs.DIFFERS);
+        assertThat(probe.apply(KEY, new Purge(ExpectedVersion.of(KEY, unverified))))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
     }
 
     @Test
-    void collectingWhatIsNotThereIsDone() {
-        StoredRecord elsewhere = probe.store(key("other"), delete());
-        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, elsewhere))))
+    void purgingAMissingRecordSucceeds() {
+        StoredRecord otherRecord = probe.store(key("other"), delete());
+        assertThat(probe.apply(KEY, new Purge(ExpectedVersion.of(KEY, otherRecord))))
                 .isEqualTo(Change.Remove.REMOVE);
     }
 
     @Test
-    void aDroppedRecordIsGoneWithItsListingWhateverItHolds() {
+    void dropRemovesALiveRecordAndItsListingEntry() {
         StoredRecord live = probe.store(KEY, write(null, "v"));
 
-        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, live))))
+        assertThat(probe.apply(KEY, new DropRecord(ExpectedVersion.of(KEY, live))))
                 .isEqualTo(Change.Remove.REMOVE);
 
-        assertGone(KEY);
+        assertFullyRemoved(KEY);
         harness.crash();
-        assertGone(KEY);
+        assertFullyRemoved(KEY);
     }
 
     @Test
-    void aDroppedTombstoneIsListedNoMore() {
+    void droppedTombstoneIsRemovedFromTheIndex() {
         StoredRecord deleted = probe.store(KEY, delete());
 
-        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, deleted))))
+        assertThat(probe.apply(KEY, new DropRecord(ExpectedVersion.of(KEY, deleted))))
                 .isEqualTo(Change.Remove.REMOVE);
 
-        assertGone(KEY);
+        assertFullyRemoved(KEY);
     }
 
     @Test
-    void aRecordThatComesBackAfterItWasDroppedHasNoBirth() {
+    void recordMergedBackAfterADropUsesANewActor() {
         StoredRecord before = probe.store(KEY, write(null, "v"));
-        probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, before)));
+        probe.apply(KEY, new DropRecord(ExpectedVersion.of(KEY, before)));
 
-        StoredRecord back = probe.store(KEY, new Merge(before.shared(), false));
-        assertThat(back.actor()).isNull();
+        StoredRecord restored = probe.store(KEY, new Merge(before.toReplicated(), false));
+        assertThat(restored.actor()).isNull();
         StoredRecord next = probe.store(KEY, write(null, "next"));
 
         assertThat(next.actor()).isNotNull().isNotEqualTo(before.actor());
@@ -339,53 +350,54 @@ public abstract class SideTableContract {
     }
 
     @Test
-    void whatHasChangedOrIsDamagedIsNotDropped() {
+    void changedCorruptOrUnverifiedRecordIsNotDropped() {
         StoredRecord before = probe.store(KEY, write(null, "v"));
         StoredRecord changed = probe.store(KEY, write(null, "w"));
-        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, before))))
-                .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(probe.found(KEY)).isEqualTo(changed);
+        assertThat(probe.apply(KEY, new DropRecord(ExpectedVersion.of(KEY, before))))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
+        assertThat(probe.readExisting(KEY)).isEqualTo(changed);
 
-        harness.damage(KEY);
-        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, changed))))
-                .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Damaged.DAMAGED);
+        harness.corruptRecord(KEY);
+        assertThat(probe.apply(KEY, new DropRecord(ExpectedVersion.of(KEY, changed))))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Corrupt.CORRUPT);
 
-        StoredRecord fromScratch =
-                probe.store(KEY, new Merge(new SharedRecord(Siblings.NONE, 1), false));
-        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, fromScratch))))
-                .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(probe.found(KEY)).isEqualTo(fromScratch);
+        StoredRecord recreated =
+                probe.store(KEY, new Merge(new ReplicatedRecord(Siblings.NONE, 1), false));
+        assertThat(probe.apply(KEY, new DropRecord(ExpectedVersion.of(KEY, recreated))))
+                .isEqualTo(Change.VersionMismatch.VERSION_MISMATCH);
+        assertThat(probe.readExisting(KEY)).isEqualTo(recreated);
     }
 
     @Test
-    void aDroppedRecordLeavesTheHintsOfItsKey() {
+    void droppingARecordKeepsTheHintsForItsKey() {
         StoredRecord record = probe.store(KEY, write(null, "v"));
         Slot hint = new Slot.Hint(new NodeId("n2"), KEY);
-        List<UpdateOutcome> heard = new ArrayList<>();
+        List<UpdateOutcome> outcomes = new ArrayList<>();
         harness.engine()
                 .update(
                         hint,
-                        new StoreHint(new SharedRecord(record.siblings(), 3), true),
-                        heard::add);
-        harness.runUntil(() -> !heard.isEmpty());
+                        new StoreHint(new ReplicatedRecord(record.siblings(), 3), true),
+                        outcomes::add);
+        harness.runUntil(() -> !outcomes.isEmpty());
 
-        probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, record)));
+        probe.apply(KEY, new DropRecord(ExpectedVersion.of(KEY, record)));
 
         assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
-        assertThat(harness.engine().hintCounts())
+        assertThat(harness.engine().hintBacklogs())
                 .singleElement()
                 .satisfies(count -> assertThat(count.hints()).isEqualTo(1));
     }
 
     @Test
-    void anOwnRecordWithLiveSiblingsBesideATombstoneIsNotListed() {
+    void tombstoneWithALiveSiblingIsNotIndexed() {
         probe.store(KEY, write(null, "v"));
         CoordinatedWrite blindDelete =
                 new CoordinatedWrite(CausalContext.EMPTY, Tombstone.TOMBSTONE, 0, 3, LIMITS);
-        StoredRecord both = probe.store(KEY, blindDelete);
-        assertThat(both.siblings().values()).hasSize(2);
-        assertThat(both.siblings().values()).anyMatch(one -> one.value().equals(value("v")));
+        StoredRecord record = probe.store(KEY, blindDelete);
+        assertThat(record.siblings().values()).hasSize(2);
+        assertThat(record.siblings().values())
+                .anyMatch(sibling -> sibling.value().equals(value("v")));
         assertThat(probe.tombstones(PARTITIONER.of(KEY), 10)).isEmpty();
     }
 }

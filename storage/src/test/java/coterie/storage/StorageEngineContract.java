@@ -35,8 +35,8 @@ public abstract class StorageEngineContract {
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
-    void openWide() {
-        reopen(Bounds.WIDE);
+    void openEngine() {
+        reopen(Bounds.GENEROUS);
     }
 
     private void reopen(Bounds bounds) {
@@ -49,14 +49,15 @@ public abstract class StorageEngineContract {
         harness.close();
     }
 
-    private static Siblings foreign(long incarnation, long counter, String text) {
+    private static Siblings peerSiblings(long incarnation, long counter, String text) {
         Dot dot = new Dot(new Actor(incarnation, counter), counter);
         return Siblings.of(
-                CausalContext.EMPTY.withVector(dot), List.of(new Sibling(dot, 1_000, value(text))));
+                CausalContext.EMPTY.withAllUpTo(dot),
+                List.of(new Sibling(dot, 1_000, value(text))));
     }
 
     private static Merge merge(Siblings siblings) {
-        return new Merge(new SharedRecord(siblings, 3), false);
+        return new Merge(new ReplicatedRecord(siblings, 3), false);
     }
 
     private static Dot dotOf(StoredRecord record) {
@@ -65,15 +66,15 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void aKeyThatNobodyWroteIsMissing() {
+    void unwrittenKeyIsMissing() {
         assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
-    void whatWasAcknowledgedIsReadAsItWasMerged() {
+    void readReturnsTheAcknowledgedRecord() {
         StoredRecord stored = probe.store(KEY, write(null, "v"));
 
-        assertThat(probe.found(KEY)).isEqualTo(stored);
+        assertThat(probe.readExisting(KEY)).isEqualTo(stored);
         assertThat(stored.siblings().values())
                 .extracting(Sibling::value)
                 .containsExactly(value("v"));
@@ -81,14 +82,14 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void updatesOfOneTransactionSeeEachOtherInTheirOrder() {
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
+    void updatesInOneBatchAreAppliedInOrder() {
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
             for (int i = 0; i < 20; i++) {
-                heard.add(probe.send(KEY, write(CausalContext.EMPTY, "v" + i)));
+                listeners.add(probe.send(KEY, write(CausalContext.EMPTY, "v" + i)));
             }
         });
-        heard.forEach(probe::outcome);
+        listeners.forEach(probe::awaitOutcome);
 
         List<Sibling> siblings = probe.siblings(KEY).values();
         assertThat(siblings).hasSize(20);
@@ -102,49 +103,57 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void aBlindWriteStandsBesideTheOlderOneAndAWriteWithBothInItsContextReplacesThem() {
+    void blindWriteAddsASiblingAndWriteWithFullContextReplacesBoth() {
         probe.store(KEY, write(null, "one"));
-        StoredRecord both = probe.store(KEY, write(null, "two"));
-        assertThat(both.siblings().values()).hasSize(2);
+        StoredRecord withTwoSiblings = probe.store(KEY, write(null, "two"));
+        assertThat(withTwoSiblings.siblings().values()).hasSize(2);
 
-        StoredRecord resolved = probe.store(KEY, write(both.siblings().context(), "three"));
+        StoredRecord resolved =
+                probe.store(KEY, write(withTwoSiblings.siblings().context(), "three"));
         assertThat(resolved.siblings().values())
                 .extracting(Sibling::value)
                 .containsExactly(value("three"));
     }
 
     @Test
-    void anUpdateForWhichNobodyWaitsIsDroppedUnapplied() {
-        assertThat(probe.outcome(probe.send(KEY, write(null, "v"), () -> false)))
+    void updateIsDroppedWhenItsCallerStoppedWaiting() {
+        assertThat(probe.awaitOutcome(probe.send(KEY, write(null, "v"), () -> false)))
                 .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.EXPIRED));
         assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
     void aRejectedWriteChangesNothing() {
-        SiblingLimits one = new SiblingLimits(1, 10);
+        SiblingLimits oneSiblingLimit = new SiblingLimits(1, 10);
         StoredRecord stored = probe.store(KEY, write(null, "v"));
 
-        assertThat(probe.update(KEY, new CoordinatedWrite(null, value("w"), 0, 3, one)))
-                .isEqualTo(new UpdateOutcome.Refused(new Change.TooManySiblings(1)));
-        CausalContext all = stored.siblings().context();
-        assertThat(probe.update(KEY, new CoordinatedWrite(all, value("eleven bytes"), 0, 3, one)))
-                .isEqualTo(new UpdateOutcome.Refused(new Change.SiblingsTooLarge(10)));
-        assertThat(probe.found(KEY)).isEqualTo(stored);
+        assertThat(probe.update(KEY, new CoordinatedWrite(null, value("w"), 0, 3, oneSiblingLimit)))
+                .isEqualTo(new UpdateOutcome.InvalidWrite(new Change.TooManySiblings(1)));
+        CausalContext fullContext = stored.siblings().context();
+        assertThat(
+                        probe.update(
+                                KEY,
+                                new CoordinatedWrite(
+                                        fullContext, value("eleven bytes"), 0, 3, oneSiblingLimit)))
+                .isEqualTo(new UpdateOutcome.InvalidWrite(new Change.SiblingsTooLarge(10)));
+        assertThat(probe.readExisting(KEY)).isEqualTo(stored);
     }
 
     @Test
-    void severalKeysChangeTogetherOrNotAtAll() {
-        List<Slot> slots = List.of(new Slot.Own(key("one")), new Slot.Own(key("two")));
+    void multiKeyCommitIsAtomic() {
+        List<Slot> slots =
+                List.of(new Slot.LocalReplica(key("one")), new Slot.LocalReplica(key("two")));
         List<CoordinatedWrite> writes = List.of(write(null, "v"), write(null, "w"));
-        probe.sendTogether(slots, writes).forEach(probe::stored);
-        SiblingLimits one = new SiblingLimits(1, 10);
-        List<CoordinatedWrite> more =
-                List.of(write(null, "x"), new CoordinatedWrite(null, value("y"), 0, 3, one));
+        probe.sendAsOneCommit(slots, writes).forEach(probe::awaitStored);
+        SiblingLimits oneSiblingLimit = new SiblingLimits(1, 10);
+        List<CoordinatedWrite> secondWrites =
+                List.of(
+                        write(null, "x"),
+                        new CoordinatedWrite(null, value("y"), 0, 3, oneSiblingLimit));
 
-        assertThat(probe.sendTogether(slots, more))
-                .extracting(probe::outcome)
-                .containsOnly(new UpdateOutcome.Refused(new Change.TooManySiblings(1)));
+        assertThat(probe.sendAsOneCommit(slots, secondWrites))
+                .extracting(probe::awaitOutcome)
+                .containsOnly(new UpdateOutcome.InvalidWrite(new Change.TooManySiblings(1)));
         harness.crash();
         assertThat(probe.siblings(key("one")).values())
                 .extracting(Sibling::value)
@@ -152,57 +161,62 @@ public abstract class StorageEngineContract {
         assertThat(probe.siblings(key("two")).values())
                 .extracting(Sibling::value)
                 .containsExactly(value("w"));
-        assertThatThrownBy(
-                        () -> probe.sendTogether(List.of(slots.getFirst(), slots.getFirst()), more))
+        assertThatThrownBy(() ->
+                        probe.sendAsOneCommit(
+                                List.of(slots.getFirst(), slots.getFirst()), secondWrites))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void aContextThatClaimsADotNotYetIssuedIsRejected() {
+    void contextWithAnUnissuedDotIsRejected() {
         Dot dot = dotOf(probe.store(KEY, write(null, "v")));
-        CausalContext ahead =
-                CausalContext.EMPTY.withVector(new Dot(dot.actor(), dot.counter() + 1_000));
+        CausalContext unissuedContext =
+                CausalContext.EMPTY.withAllUpTo(new Dot(dot.actor(), dot.counter() + 1_000));
 
-        UpdateOutcome outcome = probe.update(KEY, write(ahead, "w"));
-        assertThat(outcome).isInstanceOf(UpdateOutcome.Refused.class);
-        assertThat(((UpdateOutcome.Refused) outcome).reason())
-                .isInstanceOf(Change.UnknownDots.class);
+        UpdateOutcome outcome = probe.update(KEY, write(unissuedContext, "w"));
+        assertThat(outcome).isInstanceOf(UpdateOutcome.InvalidWrite.class);
+        assertThat(((UpdateOutcome.InvalidWrite) outcome).reason())
+                .isInstanceOf(Change.UnissuedDot.class);
     }
 
     @Test
-    void aMergeThatBringsNothingNewIsKeptAndDurable() {
-        Siblings theirs = foreign(7, 5, "v");
-        StoredRecord stored = probe.store(KEY, merge(theirs));
+    void redundantMergeSucceedsWithoutChangingTheRecord() {
+        Siblings peerSiblings = peerSiblings(7, 5, "v");
+        StoredRecord stored = probe.store(KEY, merge(peerSiblings));
 
-        assertThat(probe.update(KEY, merge(theirs)))
-                .isEqualTo(new UpdateOutcome.Durable(new Change.Keep(stored)));
+        assertThat(probe.update(KEY, merge(peerSiblings)))
+                .isEqualTo(new UpdateOutcome.Durable(new Change.Unchanged(stored)));
     }
 
     @Test
-    void aMergeThatContradictsWhatIsHeldIsRejectedAndHarmsNoOther() {
-        probe.store(KEY, merge(foreign(7, 5, "v")));
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
-            heard.add(probe.send(key("before"), write(null, "a")));
-            heard.add(probe.send(KEY, merge(foreign(7, 5, "forged"))));
-            heard.add(probe.send(key("after"), write(null, "b")));
+    void contradictoryMergeIsRejectedWithoutAffectingOtherUpdates() {
+        probe.store(KEY, merge(peerSiblings(7, 5, "v")));
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
+            listeners.add(probe.send(key("before"), write(null, "a")));
+            listeners.add(probe.send(KEY, merge(peerSiblings(7, 5, "forged"))));
+            listeners.add(probe.send(key("after"), write(null, "b")));
         });
 
-        assertThat(probe.outcome(heard.get(0))).isInstanceOf(UpdateOutcome.Durable.class);
-        assertThat(probe.outcome(heard.get(1)))
+        assertThat(probe.awaitOutcome(listeners.get(0))).isInstanceOf(UpdateOutcome.Durable.class);
+        assertThat(probe.awaitOutcome(listeners.get(1)))
                 .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.DIVERGED));
-        assertThat(probe.outcome(heard.get(2))).isInstanceOf(UpdateOutcome.Durable.class);
-        assertThat(probe.siblings(KEY)).isEqualTo(foreign(7, 5, "v"));
+        assertThat(probe.awaitOutcome(listeners.get(2))).isInstanceOf(UpdateOutcome.Durable.class);
+        assertThat(probe.siblings(KEY)).isEqualTo(peerSiblings(7, 5, "v"));
         assertThat(harness.engine().statistics().divergedUpdates()).isEqualTo(1);
     }
 
     @Test
-    void theLargestNumberOfCopiesIsRemembered() {
+    void recordKeepsTheLargestReplicaCount() {
         probe.store(KEY, new CoordinatedWrite(null, value("v"), 0, 5, LIMITS));
-        assertThat(probe.store(KEY, write(null, "w")).copies()).isEqualTo(5);
+        assertThat(probe.store(KEY, write(null, "w")).replicaCount()).isEqualTo(5);
         assertThat(
-                        probe.store(KEY, new Merge(new SharedRecord(foreign(7, 5, "x"), 9), false))
-                                .copies())
+                        probe.store(
+                                        KEY,
+                                        new Merge(
+                                                new ReplicatedRecord(peerSiblings(7, 5, "x"), 9),
+                                                false))
+                                .replicaCount())
                 .isEqualTo(9);
     }
 
@@ -216,7 +230,7 @@ public abstract class StorageEngineContract {
         harness.engine().keepIncarnation();
 
         assertThat(harness.engine().incarnation()).isEqualTo(incarnation);
-        assertThat(probe.found(KEY)).isEqualTo(stored);
+        assertThat(probe.readExisting(KEY)).isEqualTo(stored);
         Dot next = dotOf(probe.store(KEY, write(stored.siblings().context(), "x")));
         assertThat(next.actor()).isEqualTo(dotOf(stored).actor());
         assertThat(next.counter()).isGreaterThan(last.counter());
@@ -224,7 +238,7 @@ public abstract class StorageEngineContract {
 
     /** The directory may be a copy of which a later state has issued dots. */
     @Test
-    void withoutALeaveTheIncarnationIsNewBeforeTheFirstWrite() {
+    void firstWriteAfterRestartRenewsTheIncarnationUnlessItWasKept() {
         StoredRecord stored = probe.store(KEY, write(null, "v"));
         harness.restart();
 
@@ -239,7 +253,7 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void aStartAfterACrashKeepsWhatWasAcknowledgedAndIssuesNoDotOfTheOldIncarnation() {
+    void crashKeepsAcknowledgedWritesAndRenewsTheIncarnation() {
         long incarnation = harness.engine().incarnation();
         StoredRecord stored = probe.store(KEY, write(null, "v"));
 
@@ -247,7 +261,7 @@ public abstract class StorageEngineContract {
 
         long renewed = harness.engine().incarnation();
         assertThat(renewed).isNotEqualTo(incarnation);
-        assertThat(probe.found(KEY)).isEqualTo(stored);
+        assertThat(probe.readExisting(KEY)).isEqualTo(stored);
         Dot next = dotOf(probe.store(KEY, write(stored.siblings().context(), "w")));
         assertThat(next.actor()).isEqualTo(new Actor(renewed, next.counter()));
         harness.crash();
@@ -263,12 +277,13 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void anOwnDotThatWasForgottenRenewsTheIncarnationForGood() {
+    void mergingALocalDotThatTheShardLostDurablyRenewsTheIncarnation() {
         long incarnation = harness.engine().incarnation();
         StoredRecord before = probe.store(key("other"), write(null, "v"));
 
         probe.store(
-                KEY, merge(foreign(incarnation, 1_000_000, "of a folder that was copied back")));
+                KEY,
+                merge(peerSiblings(incarnation, 1_000_000, "of a folder that was copied back")));
 
         long renewed = harness.engine().incarnation();
         assertThat(renewed).isNotEqualTo(incarnation);
@@ -279,14 +294,14 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void everyDotIsAnotherOne() {
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
+    void dotCountersAreUniqueAcrossKeys() {
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
             for (int i = 0; i < 100; i++) {
-                heard.add(probe.send(key("k" + i % 10), write(CausalContext.EMPTY, "v" + i)));
+                listeners.add(probe.send(key("k" + i % 10), write(CausalContext.EMPTY, "v" + i)));
             }
         });
-        heard.forEach(probe::outcome);
+        listeners.forEach(probe::awaitOutcome);
 
         List<Long> counters = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
@@ -298,18 +313,18 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void moreThanTheQueueHoldsIsRejectedAsOverload() {
+    void updatesBeyondTheQueueLimitAreRejectedAsOverloaded() {
         harness.close();
-        reopen(new Bounds(8, Bounds.WIDE.capacityBytes(), Bounds.WIDE.hintBytes()));
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
+        reopen(new Bounds(8, Bounds.GENEROUS.capacityBytes(), Bounds.GENEROUS.hintBytes()));
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
             for (int i = 0; i < 20; i++) {
-                heard.add(probe.send(key("k" + i), write(null, "v")));
+                listeners.add(probe.send(key("k" + i), write(null, "v")));
             }
         });
 
         for (int i = 0; i < 20; i++) {
-            UpdateOutcome outcome = probe.outcome(heard.get(i));
+            UpdateOutcome outcome = probe.awaitOutcome(listeners.get(i));
             if (i < 8) {
                 assertThat(outcome).as("update %d", i).isInstanceOf(UpdateOutcome.Durable.class);
             } else {
@@ -323,64 +338,67 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void aFullDiskRejectsWritesButReadsAndDeletesGoOnUntilThereIsRoom() {
+    void fullDiskRejectsWritesButAllowsReadsAndDeletes() {
         harness.close();
-        reopen(new Bounds(64, 1 << 20, Bounds.WIDE.hintBytes()));
+        reopen(new Bounds(64, 1 << 20, Bounds.GENEROUS.hintBytes()));
         int written = 0;
-        UpdateOutcome outcome = probe.update(key("k0"), large());
+        UpdateOutcome outcome = probe.update(key("k0"), largeWrite());
         while (outcome instanceof UpdateOutcome.Durable && written < 10_000) {
             written++;
-            outcome = probe.update(key("k" + written), large());
+            outcome = probe.update(key("k" + written), largeWrite());
         }
         assertThat(outcome).isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.FULL));
         assertThat(written).isGreaterThan(10);
         assertThat(harness.engine().statistics().full()).isTrue();
         assertThat(probe.read(key("k" + written))).isEqualTo(RecordLookup.Missing.MISSING);
 
-        assertThat(probe.found(key("k3")).siblings().values()).hasSize(1);
+        assertThat(probe.readExisting(key("k3")).siblings().values()).hasSize(1);
         for (int i = 0; i < 5; i++) {
             assertThat(probe.store(key("k" + i), delete()).siblings().isAbsent()).isTrue();
         }
 
-        harness.makeRoom();
-        probe.store(KEY, large());
+        harness.expandDisk();
+        probe.store(KEY, largeWrite());
         assertThat(harness.engine().statistics().full()).isFalse();
-        assertThat(probe.found(key("k5")).siblings().values()).hasSize(1);
+        assertThat(probe.readExisting(key("k5")).siblings().values()).hasSize(1);
     }
 
-    private static CoordinatedWrite large() {
+    private static CoordinatedWrite largeWrite() {
         return new CoordinatedWrite(
                 null, new Content("text/plain", new byte[16_384]), 0, 3, LIMITS);
     }
 
     @Test
-    void closingCompletesWhatIsQueuedAndRejectsWhatComesLater() {
-        List<EngineProbe.Heard> heard = new ArrayList<>();
+    void closeCompletesQueuedUpdatesAndRejectsLaterOnes() {
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
         List<Boolean> closed = new ArrayList<>();
         List<Long> completedBefore = new ArrayList<>();
-        harness.whileWriterIsBusy(() -> {
+        harness.withWriterBlocked(() -> {
             for (int i = 0; i < 5; i++) {
-                heard.add(probe.send(key("k" + i), write(null, "v")));
+                listeners.add(probe.send(key("k" + i), write(null, "v")));
             }
             harness.engine()
                     .close(() -> {
                         closed.add(harness.isOnMailbox());
                         completedBefore.add(
-                                heard.stream().filter(EngineProbe.Heard::isCompleted).count());
+                                listeners.stream()
+                                        .filter(EngineProbe.RecordingListener::isCompleted)
+                                        .count());
                     });
         });
-        EngineProbe.Heard late = probe.send(key("late"), write(null, "v"));
+        EngineProbe.RecordingListener late = probe.send(key("late"), write(null, "v"));
 
         harness.runUntil(() -> !closed.isEmpty());
         assertThat(closed).containsExactly(true);
         assertThat(completedBefore).containsExactly(5L);
-        heard.forEach(one -> assertThat(one.outcome()).isInstanceOf(UpdateOutcome.Durable.class));
-        assertThat(probe.outcome(late))
+        listeners.forEach(listener ->
+                assertThat(listener.outcome()).isInstanceOf(UpdateOutcome.Durable.class));
+        assertThat(probe.awaitOutcome(late))
                 .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.CLOSED));
     }
 
     @Test
-    void statisticsCountWhatIsThereAndWhatWasDone() {
+    void statisticsCountKeysUpdatesAndReads() {
         probe.store(KEY, write(null, "v"));
         probe.store(KEY, write(null, "w"));
         probe.store(key("other"), delete());
@@ -393,7 +411,7 @@ public abstract class StorageEngineContract {
         assertThat(statistics.reads()).isEqualTo(1);
         assertThat(statistics.usedBytes()).isPositive();
         assertThat(statistics.queuedUpdates()).isZero();
-        assertThat(statistics.damagedRecords()).isZero();
+        assertThat(statistics.corruptRecords()).isZero();
         assertThat(statistics.full()).isFalse();
     }
 }

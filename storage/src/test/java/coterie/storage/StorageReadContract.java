@@ -27,8 +27,8 @@ public abstract class StorageReadContract {
 
     private static final Key KEY = key("k");
     private static final byte[] NO_PREFIX = {};
-    private static final Comparator<Key> IN_SCANS =
-            ((Comparator<Key>) (one, other) -> Long.compareUnsigned(one.hash(), other.hash()))
+    private static final Comparator<Key> SCAN_ORDER =
+            ((Comparator<Key>) (first, second) -> Long.compareUnsigned(first.hash(), second.hash()))
                     .thenComparing(Comparator.naturalOrder());
 
     private EngineHarness harness;
@@ -39,7 +39,7 @@ public abstract class StorageReadContract {
 
     @BeforeEach
     void open() {
-        harness = open(EngineHarness.Bounds.WIDE);
+        harness = open(EngineHarness.Bounds.GENEROUS);
         probe = new EngineProbe(harness);
     }
 
@@ -49,14 +49,14 @@ public abstract class StorageReadContract {
     }
 
     private List<Key> writeAll(List<Key> keys) {
-        List<EngineProbe.Heard> heard = new ArrayList<>();
-        keys.forEach(key -> heard.add(probe.send(key, write(null, "value of " + key))));
-        heard.forEach(
-                one -> assertThat(probe.outcome(one)).isInstanceOf(UpdateOutcome.Durable.class));
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        keys.forEach(key -> listeners.add(probe.send(key, write(null, "value of " + key))));
+        listeners.forEach(listener ->
+                assertThat(probe.awaitOutcome(listener)).isInstanceOf(UpdateOutcome.Durable.class));
         return keys;
     }
 
-    private List<Key> hundredKeys() {
+    private List<Key> writeHundredKeys() {
         List<Key> keys = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             keys.add(key("key" + i));
@@ -65,51 +65,52 @@ public abstract class StorageReadContract {
     }
 
     @Test
-    void aScanBringsEachPartitionsRecordsInTheOrderOfHashBucketAndKey() {
-        List<Key> keys = hundredKeys();
+    void scanReturnsRecordsOrderedByHashBucketAndKey() {
+        List<Key> keys = writeHundredKeys();
 
         for (PartitionId partition : PARTITIONER.all()) {
             List<Key> expected =
                     keys.stream()
                             .filter(key -> PARTITIONER.of(key).equals(partition))
-                            .sorted(IN_SCANS)
+                            .sorted(SCAN_ORDER)
                             .toList();
             assertThat(expected).hasSizeGreaterThan(20);
             List<Scan.Entry> entries = probe.scanAll(partition, 1_000, Long.MAX_VALUE);
             assertThat(entries).extracting(Scan.Entry::key).isEqualTo(expected);
-            entries.forEach(entry -> assertThat(entry.held()).isEqualTo(probe.read(entry.key())));
+            entries.forEach(entry -> assertThat(entry.lookup()).isEqualTo(probe.read(entry.key())));
         }
     }
 
     @Test
-    void aScanGoesOnFromWhereItsLastStepEnded() {
-        hundredKeys();
+    void scanResumesAfterThePreviousPage() {
+        writeHundredKeys();
         PartitionId partition = PARTITIONER.of(KEY);
-        List<Scan.Entry> whole = probe.scanAll(partition, 1_000, Long.MAX_VALUE);
+        List<Scan.Entry> allEntries = probe.scanAll(partition, 1_000, Long.MAX_VALUE);
 
-        assertThat(probe.scanAll(partition, 1, Long.MAX_VALUE)).isEqualTo(whole);
-        assertThat(probe.scanAll(partition, 7, Long.MAX_VALUE)).isEqualTo(whole);
-        assertThat(probe.scanAll(partition, 1_000, 1)).isEqualTo(whole);
+        assertThat(probe.scanAll(partition, 1, Long.MAX_VALUE)).isEqualTo(allEntries);
+        assertThat(probe.scanAll(partition, 7, Long.MAX_VALUE)).isEqualTo(allEntries);
+        assertThat(probe.scanAll(partition, 1_000, 1)).isEqualTo(allEntries);
     }
 
     @Test
-    void aScanOfARangeBringsExactlyTheRecordsOfItsHashes() {
-        hundredKeys();
+    void hashRangeScanReturnsExactlyTheRecordsInTheRange() {
+        writeHundredKeys();
         PartitionId partition = PARTITIONER.of(KEY);
-        List<Scan.Entry> whole = probe.scanAll(partition, 1_000, Long.MAX_VALUE);
-        long tenth = whole.get(10).key().hash();
-        long twentieth = whole.get(20).key().hash();
+        List<Scan.Entry> allEntries = probe.scanAll(partition, 1_000, Long.MAX_VALUE);
+        long tenth = allEntries.get(10).key().hash();
+        long twentieth = allEntries.get(20).key().hash();
 
-        assertThat(scanned(partition, new HashRange(tenth, twentieth), null))
-                .isEqualTo(whole.subList(10, 21));
-        assertThat(scanned(partition, new HashRange(tenth + 1, twentieth - 1), null))
-                .isEqualTo(whole.subList(11, 20));
-        assertThat(scanned(partition, new HashRange(tenth, twentieth), whole.get(14).key()))
-                .isEqualTo(whole.subList(15, 21));
-        assertThat(scanned(partition, PARTITIONER.range(partition), null)).isEqualTo(whole);
+        assertThat(scanRange(partition, new HashRange(tenth, twentieth), null))
+                .isEqualTo(allEntries.subList(10, 21));
+        assertThat(scanRange(partition, new HashRange(tenth + 1, twentieth - 1), null))
+                .isEqualTo(allEntries.subList(11, 20));
+        assertThat(scanRange(partition, new HashRange(tenth, twentieth), allEntries.get(14).key()))
+                .isEqualTo(allEntries.subList(15, 21));
+        assertThat(scanRange(partition, PARTITIONER.range(partition), null)).isEqualTo(allEntries);
     }
 
-    private List<Scan.Entry> scanned(PartitionId partition, HashRange range, @Nullable Key after) {
+    private List<Scan.Entry> scanRange(
+            PartitionId partition, HashRange range, @Nullable Key after) {
         List<Scan.Entry> entries = new ArrayList<>();
         Key from = after;
         do {
@@ -122,8 +123,8 @@ public abstract class StorageReadContract {
     }
 
     @Test
-    void aScanStepEndsAfterItsBytesButBringsOneRecordAtLeast() {
-        hundredKeys();
+    void scanPageRespectsTheByteLimitButHasAtLeastOneRecord() {
+        writeHundredKeys();
         PartitionId partition = PARTITIONER.of(KEY);
 
         assertThat(probe.scan(new Scan(partition, null, 1_000, 1)).entries()).hasSize(1);
@@ -141,7 +142,8 @@ public abstract class StorageReadContract {
         assertThat(page.resumeAfter()).isNull();
     }
 
-    private List<String> listed(String bucket, byte[] prefix, byte @Nullable [] after, int limit) {
+    private List<String> listKeys(
+            String bucket, byte[] prefix, byte @Nullable [] after, int limit) {
         List<byte[]> all = new ArrayList<>();
         for (PartitionId partition : PARTITIONER.all()) {
             List<byte[]> keys = probe.listAll(partition, bucket, prefix, after, limit);
@@ -166,7 +168,7 @@ public abstract class StorageReadContract {
     }
 
     @Test
-    void aListingBringsTheKeysOfItsBucketAloneInUnsignedByteOrder() {
+    void listingReturnsOnlyItsBucketsKeysInUnsignedByteOrder() {
         List<String> names =
                 List.of(
                         "\u0000",
@@ -185,10 +187,10 @@ public abstract class StorageReadContract {
         probe.store(inBucket("c", "x"), write(null, "v"));
 
         for (int limit : new int[] {1, 2, 3, 1_000}) {
-            assertThat(listed("b", NO_PREFIX, null, limit)).isEqualTo(names);
+            assertThat(listKeys("b", NO_PREFIX, null, limit)).isEqualTo(names);
         }
-        assertThat(listed("b.", NO_PREFIX, null, 10)).containsExactly("x");
-        assertThat(listed("nobody", NO_PREFIX, null, 10)).isEmpty();
+        assertThat(listKeys("b.", NO_PREFIX, null, 10)).containsExactly("x");
+        assertThat(listKeys("nobody", NO_PREFIX, null, 10)).isEmpty();
     }
 
     @Test
@@ -196,35 +198,35 @@ public abstract class StorageReadContract {
         List.of("a", "ab", "abc", "abd", "ac", "b", "\u00ff", "\u00ffa")
                 .forEach(name -> probe.store(inBucket("b", name), write(null, "v")));
 
-        assertThat(listed("b", bytes("ab"), null, 2)).containsExactly("ab", "abc", "abd");
-        assertThat(listed("b", bytes("ab"), bytes("ab"), 2)).containsExactly("abc", "abd");
-        assertThat(listed("b", bytes("ab"), bytes("abca"), 2)).containsExactly("abd");
-        assertThat(listed("b", bytes("ab"), bytes("a"), 2)).containsExactly("ab", "abc", "abd");
-        assertThat(listed("b", bytes("ab"), bytes("b"), 2)).isEmpty();
-        assertThat(listed("b", NO_PREFIX, bytes("abd"), 2))
+        assertThat(listKeys("b", bytes("ab"), null, 2)).containsExactly("ab", "abc", "abd");
+        assertThat(listKeys("b", bytes("ab"), bytes("ab"), 2)).containsExactly("abc", "abd");
+        assertThat(listKeys("b", bytes("ab"), bytes("abca"), 2)).containsExactly("abd");
+        assertThat(listKeys("b", bytes("ab"), bytes("a"), 2)).containsExactly("ab", "abc", "abd");
+        assertThat(listKeys("b", bytes("ab"), bytes("b"), 2)).isEmpty();
+        assertThat(listKeys("b", NO_PREFIX, bytes("abd"), 2))
                 .containsExactly("ac", "b", "\u00ff", "\u00ffa");
-        assertThat(listed("b", bytes("\u00ff"), null, 1)).containsExactly("\u00ff", "\u00ffa");
-        assertThat(listed("b", bytes("\u00ff"), bytes("\u00ffa"), 1)).isEmpty();
+        assertThat(listKeys("b", bytes("\u00ff"), null, 1)).containsExactly("\u00ff", "\u00ffa");
+        assertThat(listKeys("b", bytes("\u00ff"), bytes("\u00ffa"), 1)).isEmpty();
     }
 
     @Test
-    void aListingLeavesOutWhatWasDeletedAndBringsItBackWhenItIsWrittenAnew() {
-        List<Key> keys = hundredKeys();
+    void listingOmitsDeletedKeysUntilTheyAreRewritten() {
+        List<Key> keys = writeHundredKeys();
         for (int i = 0; i < 100; i += 2) {
             probe.store(keys.get(i), delete());
         }
-        assertThat(listed("b", NO_PREFIX, null, 7))
+        assertThat(listKeys("b", NO_PREFIX, null, 7))
                 .hasSize(50)
                 .doesNotContain("key0", "key42", "key98");
 
         probe.store(keys.get(42), write(null, "again"));
-        assertThat(listed("b", NO_PREFIX, null, 7)).hasSize(51).contains("key42");
-        assertThat(listed("b", bytes("key9"), null, 7))
+        assertThat(listKeys("b", NO_PREFIX, null, 7)).hasSize(51).contains("key42");
+        assertThat(listKeys("b", bytes("key9"), null, 7))
                 .containsExactly("key9", "key91", "key93", "key95", "key97", "key99");
     }
 
     @Test
-    void aLiveValueBesideATombstoneIsListed() {
+    void keyWithALiveSiblingAndATombstoneIsListed() {
         Siblings first = probe.store(KEY, write(null, "v")).siblings();
         probe.store(KEY, write(first.context(), "w"));
         probe.store(
@@ -233,58 +235,60 @@ public abstract class StorageReadContract {
                         first.context(), Tombstone.TOMBSTONE, 0, 3, EngineProbe.LIMITS));
 
         assertThat(probe.siblings(KEY).values()).hasSize(2);
-        assertThat(listed("b", NO_PREFIX, null, 10)).containsExactly("k");
+        assertThat(listKeys("b", NO_PREFIX, null, 10)).containsExactly("k");
     }
 
     @Test
     void listingsAndScansAreTheSameAfterARestart() {
-        List<Key> keys = hundredKeys();
+        List<Key> keys = writeHundredKeys();
         probe.store(keys.get(3), delete());
-        List<String> listed = listed("b", NO_PREFIX, null, 10);
+        List<String> listed = listKeys("b", NO_PREFIX, null, 10);
         List<Scan.Entry> scanned = probe.scanAll(PartitionId.of(0), 10, 1_000);
 
         harness.crash();
 
-        assertThat(listed("b", NO_PREFIX, null, 10)).isEqualTo(listed).hasSize(99);
+        assertThat(listKeys("b", NO_PREFIX, null, 10)).isEqualTo(listed).hasSize(99);
         assertThat(probe.scanAll(PartitionId.of(0), 10, 1_000)).isEqualTo(scanned);
     }
 
     @Test
-    void aDamagedRecordShowsAsSuchAndStopsNoScan() {
-        List<Key> keys = hundredKeys();
-        Key damaged = keys.get(17);
-        harness.damage(damaged);
+    void corruptRecordIsReportedWithoutAbortingTheScan() {
+        List<Key> keys = writeHundredKeys();
+        Key corruptKey = keys.get(17);
+        harness.corruptRecord(corruptKey);
 
-        assertThat(probe.read(damaged)).isEqualTo(RecordLookup.Damaged.DAMAGED);
-        List<Scan.Entry> entries = probe.scanAll(PARTITIONER.of(damaged), 3, 1_000);
-        assertThat(entries).contains(new Scan.Entry(damaged, RecordLookup.Damaged.DAMAGED));
-        assertThat(entries.stream().filter(entry -> entry.held() instanceof RecordLookup.Damaged))
+        assertThat(probe.read(corruptKey)).isEqualTo(RecordLookup.Corrupt.CORRUPT);
+        List<Scan.Entry> entries = probe.scanAll(PARTITIONER.of(corruptKey), 3, 1_000);
+        assertThat(entries).contains(new Scan.Entry(corruptKey, RecordLookup.Corrupt.CORRUPT));
+        assertThat(entries.stream().filter(entry -> entry.lookup() instanceof RecordLookup.Corrupt))
                 .hasSize(1);
-        assertThat(listed("b", NO_PREFIX, null, 10))
+        assertThat(listKeys("b", NO_PREFIX, null, 10))
                 .as("a damaged record is listed: nobody has said that its key was deleted")
                 .hasSize(100);
-        assertThat(harness.engine().statistics().damagedRecords()).isPositive();
+        assertThat(harness.engine().statistics().corruptRecords()).isPositive();
     }
 
     @Test
-    void aRecordMadeAnewWhereOneWasDamagedHasANewBirthAndIsUnverifiedUntilACompleteMerge() {
+    void rewrittenCorruptRecordHasNewActorAndIsUnverifiedUntilAllPrimariesAreMerged() {
         StoredRecord before = probe.store(KEY, write(null, "v"));
-        harness.damage(KEY);
+        harness.corruptRecord(KEY);
 
-        StoredRecord fromScratch = probe.store(KEY, write(null, "w"));
-        assertThat(fromScratch.verified()).isFalse();
-        Dot dot = fromScratch.siblings().values().getFirst().dot();
-        assertThat(dot.isBirth()).isTrue();
+        StoredRecord recreated = probe.store(KEY, write(null, "w"));
+        assertThat(recreated.verified()).isFalse();
+        Dot dot = recreated.siblings().values().getFirst().dot();
+        assertThat(dot.isFirstOfActor()).isTrue();
         assertThat(dot.actor()).isNotEqualTo(before.actor());
 
         StoredRecord merged =
-                probe.store(KEY, new Merge(new SharedRecord(before.siblings(), 3), false));
+                probe.store(KEY, new Merge(new ReplicatedRecord(before.siblings(), 3), false));
         assertThat(merged.verified()).isFalse();
         assertThat(merged.siblings().values()).hasSize(2);
         assertThat(
-                        probe.store(KEY, new Merge(new SharedRecord(before.siblings(), 3), true))
+                        probe.store(
+                                        KEY,
+                                        new Merge(new ReplicatedRecord(before.siblings(), 3), true))
                                 .verified())
                 .isTrue();
-        assertThat(probe.found(KEY).verified()).isTrue();
+        assertThat(probe.readExisting(KEY).verified()).isTrue();
     }
 }

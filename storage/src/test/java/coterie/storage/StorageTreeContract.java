@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
@@ -30,20 +30,20 @@ public abstract class StorageTreeContract {
 
     private static final Key KEY = key("k");
     private static final PartitionId PARTITION = PARTITIONER.of(KEY);
-    private static final int LAST_LEAF = TreeProbe.SHAPE.leaves() - 1;
+    private static final int LAST_LEAF = TreeProbe.SHAPE.leafCount() - 1;
 
     private EngineHarness harness;
     private EngineProbe probe;
-    private TreeProbe trees;
+    private TreeProbe treeProbe;
 
     /** Makes an empty shard and opens it. */
     protected abstract EngineHarness open(EngineHarness.Bounds bounds);
 
     @BeforeEach
     void open() {
-        harness = open(EngineHarness.Bounds.WIDE);
+        harness = open(EngineHarness.Bounds.GENEROUS);
         probe = new EngineProbe(harness);
-        trees = new TreeProbe(harness, probe);
+        treeProbe = new TreeProbe(harness, probe);
     }
 
     @AfterEach
@@ -52,40 +52,40 @@ public abstract class StorageTreeContract {
     }
 
     private void writeAll(int count) {
-        List<EngineProbe.Heard> heard = new ArrayList<>();
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            heard.add(probe.send(key("key" + i), write(null, "v")));
+            listeners.add(probe.send(key("key" + i), write(null, "v")));
         }
-        heard.forEach(probe::outcome);
+        listeners.forEach(probe::awaitOutcome);
     }
 
     private static VersionDigest digest(Key key, StoredRecord record) {
-        return VersionDigest.of(key, record.siblings(), record.copies());
+        return VersionDigest.of(key, record.siblings(), record.replicaCount());
     }
 
     @Test
     void anEmptyShardIsTrustedAndARecordIsInItsTreeOnceItIsDurable() {
-        TreeView empty = trees.root(PARTITION);
+        TreeView empty = treeProbe.root(PARTITION);
         assertThat(empty.trusted()).isTrue();
-        assertThat(empty.own()).isEqualTo(VersionDigest.NONE);
+        assertThat(empty.digest()).isEqualTo(VersionDigest.NONE);
 
         StoredRecord stored = probe.store(KEY, write(null, "v"));
 
-        TreeView one = trees.root(PARTITION);
-        assertThat(one.own()).isEqualTo(digest(KEY, stored));
-        assertThat(one.commit()).isGreaterThan(empty.commit());
+        TreeView afterWrite = treeProbe.root(PARTITION);
+        assertThat(afterWrite.digest()).isEqualTo(digest(KEY, stored));
+        assertThat(afterWrite.commit()).isGreaterThan(empty.commit());
     }
 
     @Test
-    void afterAnyHistoryTheTreesAreThoseOfWhatIsStored() {
+    void treesMatchStoredRecordsAfterRandomUpdatesAndRestarts() {
         SplittableRandom random = new SplittableRandom(5);
         for (int round = 0; round < 12; round++) {
-            List<EngineProbe.Heard> heard = new ArrayList<>();
+            List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
             for (int i = random.nextInt(40); i >= 0; i--) {
-                heard.add(probe.send(key("k" + random.nextInt(30)), anyUpdate(random)));
+                listeners.add(probe.send(key("k" + random.nextInt(30)), randomUpdate(random)));
             }
-            heard.forEach(probe::outcome);
-            trees.checkAgainstScans();
+            listeners.forEach(probe::awaitOutcome);
+            treeProbe.checkAgainstScans();
             switch (random.nextInt(4)) {
                 case 0 -> harness.restart();
                 case 1 -> harness.crash();
@@ -94,197 +94,198 @@ public abstract class StorageTreeContract {
         }
     }
 
-    private static Update anyUpdate(SplittableRandom random) {
+    private static Update randomUpdate(SplittableRandom random) {
         return random.nextInt(5) == 0
                 ? delete()
                 : new CoordinatedWrite(null, value("v"), 1_000, random.nextInt(1, 4), LIMITS);
     }
 
     @Test
-    void updatesWithoutARestartNeverCostTheTrust() {
+    void treesStayTrustedDuringUpdates() {
         for (int round = 0; round < 10; round++) {
             writeAll(50);
             probe.store(key("key" + round), delete());
-            trees.checkAgainstScans();
+            treeProbe.checkAgainstScans();
         }
     }
 
     @Test
-    void restartsAndCrashesKeepTheTreesInAnyOrder() {
+    void treesSurviveRestartsAndCrashes() {
         writeAll(100);
         harness.restart();
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
         harness.crash();
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
 
         probe.store(KEY, write(null, "after the restart"));
         harness.crash();
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
         harness.crash();
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
     }
 
     @Test
-    void distrustThatWasSavedOutlastsACrash() {
+    void untrustedLeavesStayUntrustedAfterACrash() {
         writeAll(100);
-        distrust();
+        markLeavesUntrusted();
         harness.restart();
         harness.crash();
-        assertThat(trees.isTrusted(PARTITION)).isFalse();
-        trees.rehashEverything();
-        trees.checkAgainstScans();
+        assertThat(treeProbe.isTrusted(PARTITION)).isFalse();
+        treeProbe.rehashEverything();
+        treeProbe.checkAgainstScans();
     }
 
-    private void distrust() {
-        var _ = trees.rehash(new Rehash(PARTITION, new LeafRun(0, 0, LAST_LEAF), true, 1, 1));
+    private void markLeavesUntrusted() {
+        var _ = treeProbe.rehash(new Rehash(PARTITION, new LeafSpan(0, 0, LAST_LEAF), true, 1, 1));
     }
 
     @Test
-    void whatIsTrustedInPartIsSoAfterACleanRestart() {
+    void partialRehashProgressSurvivesACleanRestart() {
         writeAll(100);
-        distrust();
-        Rehash half =
+        markLeavesUntrusted();
+        Rehash firstHalfRehash =
                 new Rehash(
                         PARTITION,
-                        new LeafRun(0, 0, LAST_LEAF / 2),
+                        new LeafSpan(0, 0, LAST_LEAF / 2),
                         false,
                         Rehash.MAX_RECORDS,
                         1 << 20);
-        assertThat(trees.rehash(half).untrusted()).isZero();
-        assertThat(trees.isTrusted(PARTITION)).isFalse();
+        assertThat(treeProbe.rehash(firstHalfRehash).untrustedLeafCount()).isZero();
+        assertThat(treeProbe.isTrusted(PARTITION)).isFalse();
 
         harness.restart();
 
-        assertThat(trees.rehash(half).records()).as("known from before").isZero();
-        trees.rehashEverything();
-        trees.checkAgainstScans();
+        assertThat(treeProbe.rehash(firstHalfRehash).records()).as("known from before").isZero();
+        treeProbe.rehashEverything();
+        treeProbe.checkAgainstScans();
     }
 
     @Test
-    void aStepOfARehashIsBoundedAndUpdatesBetweenTwoStepsAreCounted() {
+    void rehashStepsAreBoundedAndIncludeConcurrentUpdates() {
         writeAll(200);
-        distrust();
-        long of = probe.scanAll(PARTITION, 1_000, Long.MAX_VALUE).size();
+        markLeavesUntrusted();
+        long recordCount = probe.scanAll(PARTITION, 1_000, Long.MAX_VALUE).size();
         Rehash step =
-                new Rehash(PARTITION, new LeafRun(0, 0, LAST_LEAF), false, 7, Rehash.MAX_BYTES);
+                new Rehash(PARTITION, new LeafSpan(0, 0, LAST_LEAF), false, 7, Rehash.MAX_BYTES);
         SplittableRandom random = new SplittableRandom(9);
-        Rehash.Step done = trees.rehash(step);
+        Rehash.StepResult progress = treeProbe.rehash(step);
         int steps = 1;
-        while (done.untrusted() > 0) {
-            assertThat(done.records()).isBetween(0, 7);
-            assertThat(trees.isTrusted(PARTITION)).isFalse();
-            probe.update(key("key" + random.nextInt(200)), anyUpdate(random));
-            done = trees.rehash(step);
+        while (progress.untrustedLeafCount() > 0) {
+            assertThat(progress.records()).isBetween(0, 7);
+            assertThat(treeProbe.isTrusted(PARTITION)).isFalse();
+            probe.update(key("key" + random.nextInt(200)), randomUpdate(random));
+            progress = treeProbe.rehash(step);
             steps++;
         }
-        assertThat((long) steps).isGreaterThanOrEqualTo(of / 7);
-        trees.rehashEverything();
-        trees.checkAgainstScans();
+        assertThat((long) steps).isGreaterThanOrEqualTo(recordCount / 7);
+        treeProbe.rehashEverything();
+        treeProbe.checkAgainstScans();
 
-        Rehash small = new Rehash(PARTITION, new LeafRun(0, 0, LAST_LEAF), true, 512, 1);
-        assertThat(trees.rehash(small).records()).isEqualTo(1);
+        Rehash oneByteRehash = new Rehash(PARTITION, new LeafSpan(0, 0, LAST_LEAF), true, 512, 1);
+        assertThat(treeProbe.rehash(oneByteRehash).records()).isEqualTo(1);
     }
 
     @Test
-    void leavesMayBeComputedAnewAtAnyTime() {
+    void trustedLeafCanBeRehashed() {
         writeAll(100);
         int leaf = TreeProbe.SHAPE.leafOf(key("key7").hash());
         PartitionId partition = PARTITIONER.of(key("key7"));
-        Rehash.Step step =
-                trees.rehash(
+        Rehash.StepResult step =
+                treeProbe.rehash(
                         new Rehash(
                                 partition,
-                                new LeafRun(0, leaf, leaf),
+                                new LeafSpan(0, leaf, leaf),
                                 true,
                                 512,
                                 Rehash.MAX_BYTES));
         assertThat(step.records()).isPositive();
         assertThat(step.bytes()).isPositive();
-        assertThat(step.untrusted()).isZero();
-        trees.checkAgainstScans();
+        assertThat(step.untrustedLeafCount()).isZero();
+        treeProbe.checkAgainstScans();
     }
 
     @Test
-    void aDamagedRecordCostsItsPartitionTheTrustAsSoonAsItIsRead() {
-        checkDamage(() -> assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Damaged.DAMAGED));
+    void readingACorruptRecordMakesItsTreeUntrusted() {
+        assertCorruptionIsDetectedBy(
+                () -> assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Corrupt.CORRUPT));
     }
 
     @Test
-    void aDamagedRecordCostsItsPartitionTheTrustAsSoonAsItIsScanned() {
-        checkDamage(() -> probe.scanAll(PARTITION, 1_000, Long.MAX_VALUE));
+    void scanningACorruptRecordMakesItsTreeUntrusted() {
+        assertCorruptionIsDetectedBy(() -> probe.scanAll(PARTITION, 1_000, Long.MAX_VALUE));
     }
 
     @Test
-    void aDamagedRecordCostsItsPartitionTheTrustAsSoonAsItIsReplaced() {
-        checkDamage(() -> probe.store(KEY, write(null, "anew")));
+    void overwritingACorruptRecordMakesItsTreeUntrusted() {
+        assertCorruptionIsDetectedBy(() -> probe.store(KEY, write(null, "anew")));
     }
 
-    private void checkDamage(Runnable meet) {
+    private void assertCorruptionIsDetectedBy(Runnable access) {
         writeAll(50);
         probe.store(KEY, write(null, "v"));
-        harness.damage(KEY);
-        if (!trees.isTrusted(PARTITION)) {
-            trees.rehashEverything(); // damaging took a restart
+        harness.corruptRecord(KEY);
+        if (!treeProbe.isTrusted(PARTITION)) {
+            treeProbe.rehashEverything(); // damaging took a restart
         }
-        meet.run();
-        assertThat(trees.isTrusted(PARTITION)).isFalse();
+        access.run();
+        assertThat(treeProbe.isTrusted(PARTITION)).isFalse();
 
-        trees.rehashEverything();
-        trees.checkAgainstScans();
+        treeProbe.rehashEverything();
+        treeProbe.checkAgainstScans();
         probe.read(KEY);
-        assertThat(trees.isTrusted(PARTITION)).as("met again").isTrue();
+        assertThat(treeProbe.isTrusted(PARTITION)).as("met again").isTrue();
         probe.store(KEY, write(null, "repaired"));
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
         harness.restart();
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
     }
 
     @Test
-    void aHintIsInNoTree() {
-        TreeView before = trees.root(PARTITION);
-        NodeId other = new NodeId("other");
-        UpdateOutcome outcome = hint(new Slot.Hint(other, KEY), write(null, "for another"));
+    void hintsAreExcludedFromTrees() {
+        TreeView before = treeProbe.root(PARTITION);
+        NodeId target = new NodeId("other");
+        UpdateOutcome outcome = storeHint(new Slot.Hint(target, KEY), write(null, "for another"));
         assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
 
-        assertThat(trees.root(PARTITION).own()).isEqualTo(before.own());
-        trees.checkAgainstScans();
+        assertThat(treeProbe.root(PARTITION).digest()).isEqualTo(before.digest());
+        treeProbe.checkAgainstScans();
     }
 
-    private UpdateOutcome hint(Slot slot, Update update) {
-        List<UpdateOutcome> heard = new ArrayList<>();
-        harness.engine().update(slot, update, heard::add);
-        harness.runUntil(() -> !heard.isEmpty());
-        return heard.getFirst();
+    private UpdateOutcome storeHint(Slot slot, Update update) {
+        List<UpdateOutcome> outcomes = new ArrayList<>();
+        harness.engine().update(slot, update, outcomes::add);
+        harness.runUntil(() -> !outcomes.isEmpty());
+        return outcomes.getFirst();
     }
 
     @Test
-    void aCollectedTombstoneLeavesItsTree() {
+    void purgedTombstoneIsRemovedFromTheTree() {
         probe.store(KEY, write(null, "v"));
         StoredRecord deleted = probe.store(KEY, delete());
-        assertThat(trees.root(PARTITION).own()).isEqualTo(digest(KEY, deleted));
+        assertThat(treeProbe.root(PARTITION).digest()).isEqualTo(digest(KEY, deleted));
 
         UpdateOutcome outcome = probe.update(KEY, new Purge(ExpectedVersion.of(KEY, deleted)));
         assertThat(outcome).isEqualTo(new UpdateOutcome.Durable(Change.Remove.REMOVE));
 
-        assertThat(trees.root(PARTITION).own()).isEqualTo(VersionDigest.NONE);
+        assertThat(treeProbe.root(PARTITION).digest()).isEqualTo(VersionDigest.NONE);
         probe.store(KEY, write(null, "again"));
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
     }
 
     @Test
-    void aDroppedRecordLeavesItsTree() {
+    void droppedRecordIsRemovedFromTheTree() {
         StoredRecord live = probe.store(KEY, write(null, "v"));
 
         probe.update(KEY, new DropRecord(ExpectedVersion.of(KEY, live)));
 
-        assertThat(trees.root(PARTITION).own()).isEqualTo(VersionDigest.NONE);
+        assertThat(treeProbe.root(PARTITION).digest()).isEqualTo(VersionDigest.NONE);
         probe.store(KEY, write(null, "again"));
-        trees.checkAgainstScans();
+        treeProbe.checkAgainstScans();
     }
 
     @Test
-    void aTreeNeverShowsWhatIsNotYetCommitted() {
-        List<VersionDigest> seen = new ArrayList<>();
+    void treeExcludesUncommittedUpdates() {
+        List<VersionDigest> digests = new ArrayList<>();
         boolean[] completed = new boolean[1];
         harness.engine()
                 .update(
@@ -292,26 +293,26 @@ public abstract class StorageTreeContract {
                         write(null, "v"),
                         new UpdateListener() {
                             @Override
-                            public void merged(Change change) {
+                            public void onApplied(Change change) {
                                 TreeQuery root = TreeQuery.root(PARTITION, 1);
                                 harness.engine()
-                                        .tree(
+                                        .readTreeNode(
                                                 root,
                                                 view -> {
-                                                    seen.add(view.own());
-                                                    seen.add(readDigest());
+                                                    digests.add(view.digest());
+                                                    digests.add(readDigest());
                                                 });
                             }
 
                             @Override
-                            public void completed(UpdateOutcome outcome) {
+                            public void onCompleted(UpdateOutcome outcome) {
                                 completed[0] = true;
                             }
                         });
-        harness.runUntil(() -> completed[0] && !seen.isEmpty());
-        VersionDigest inTree = seen.getFirst();
-        VersionDigest read = seen.getLast();
-        assertThat(inTree).isIn(VersionDigest.NONE, read);
+        harness.runUntil(() -> completed[0] && !digests.isEmpty());
+        VersionDigest treeDigest = digests.getFirst();
+        VersionDigest recordDigest = digests.getLast();
+        assertThat(treeDigest).isIn(VersionDigest.NONE, recordDigest);
     }
 
     private VersionDigest readDigest() {
@@ -319,10 +320,10 @@ public abstract class StorageTreeContract {
         harness.engine()
                 .read(
                         KEY,
-                        held -> {
-                            Siblings siblings = held.siblings();
+                        current -> {
+                            Siblings siblings = current.siblings();
                             digests.add(
-                                    held instanceof RecordLookup.Found found
+                                    current instanceof RecordLookup.Found found
                                             ? digest(KEY, found.record())
                                             : VersionDigest.NONE);
                             assertThat(siblings).isNotNull();
@@ -331,22 +332,25 @@ public abstract class StorageTreeContract {
     }
 
     @Test
-    void whatNoTreeHasIsRejected() {
+    void requestsForUnknownPartitionsOrTreeNodesThrow() {
         StorageEngine engine = harness.engine();
-        PartitionId none = PartitionId.of(2);
-        assertThatThrownBy(() -> engine.tree(TreeQuery.root(none, 1), view -> {}))
+        PartitionId unknownPartition = PartitionId.of(2);
+        assertThatThrownBy(
+                        () -> engine.readTreeNode(TreeQuery.root(unknownPartition, 1), view -> {}))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> engine.tree(new TreeQuery(PARTITION, 1, 10, 0), view -> {}))
+        assertThatThrownBy(
+                        () -> engine.readTreeNode(new TreeQuery(PARTITION, 1, 10, 0), view -> {}))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() ->
                         engine.rehash(
                                 new Rehash(
-                                        PARTITION, new LeafRun(0, 0, LAST_LEAF + 1), false, 1, 1),
+                                        PARTITION, new LeafSpan(0, 0, LAST_LEAF + 1), false, 1, 1),
                                 step -> {}))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() ->
                         engine.rehash(
-                                new Rehash(none, new LeafRun(0, 0, 0), false, 1, 1), step -> {}))
+                                new Rehash(unknownPartition, new LeafSpan(0, 0, 0), false, 1, 1),
+                                step -> {}))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.merkle.Forest;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
+import coterie.storage.merkle.MerkleForest;
 import coterie.storage.merkle.RecordChange;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeContribution;
@@ -21,7 +21,7 @@ final class TreeProbe {
 
     static final TreeShape SHAPE = new TreeShape(PARTITIONER);
 
-    private static final int MAX_COPIES = 4;
+    private static final int MAX_REPLICA_COUNT = 4;
 
     private final EngineHarness harness;
     private final EngineProbe probe;
@@ -40,39 +40,39 @@ final class TreeProbe {
     }
 
     List<TreeView> views(List<TreeQuery> queries) {
-        List<TreeView> heard = new ArrayList<>();
+        List<TreeView> results = new ArrayList<>();
         for (TreeQuery query : queries) {
-            int before = heard.size();
+            int before = results.size();
             harness.engine()
-                    .tree(
+                    .readTreeNode(
                             query,
                             view -> {
                                 assertThat(harness.isOnMailbox()).isTrue();
-                                heard.add(view);
+                                results.add(view);
                             });
-            harness.runUntil(() -> heard.size() > before);
+            harness.runUntil(() -> results.size() > before);
         }
-        return heard;
+        return results;
     }
 
-    Rehash.Step rehash(Rehash rehash) {
-        List<Rehash.Step> heard = new ArrayList<>();
-        harness.engine().rehash(rehash, heard::add);
-        harness.runUntil(() -> !heard.isEmpty());
-        return heard.getFirst();
+    Rehash.StepResult rehash(Rehash rehash) {
+        List<Rehash.StepResult> results = new ArrayList<>();
+        harness.engine().rehash(rehash, results::add);
+        harness.runUntil(() -> !results.isEmpty());
+        return results.getFirst();
     }
 
     /** Rehashes whatever is not trusted; returns how many steps that took. */
-    int rehashAll(PartitionId partition, int maxRecords) {
+    int rehashPartition(PartitionId partition, int maxRecords) {
         Rehash step =
                 new Rehash(
                         partition,
-                        new LeafRun(0, 0, SHAPE.leaves() - 1),
+                        new LeafSpan(0, 0, SHAPE.leafCount() - 1),
                         false,
                         maxRecords,
                         Rehash.MAX_BYTES);
         int steps = 1;
-        while (rehash(step).untrusted() > 0) {
+        while (rehash(step).untrustedLeafCount() > 0) {
             steps++;
         }
         assertThat(isTrusted(partition)).isTrue();
@@ -80,21 +80,21 @@ final class TreeProbe {
     }
 
     void rehashEverything() {
-        PARTITIONER.all().forEach(partition -> rehashAll(partition, Rehash.MAX_RECORDS));
+        PARTITIONER.all().forEach(partition -> rehashPartition(partition, Rehash.MAX_RECORDS));
     }
 
     /** Every partition's trees are trusted, and those of what a scan finds. */
     void checkAgainstScans() {
         for (PartitionId partition : PARTITIONER.all()) {
-            Forest forest = new Forest(SHAPE, true);
+            MerkleForest forest = new MerkleForest(SHAPE, true);
             List<Integer> leaves = new ArrayList<>();
             for (Scan.Entry entry : probe.scanAll(partition, 1_000, Long.MAX_VALUE)) {
                 Key key = entry.key();
-                if (entry.held() instanceof RecordLookup.Found found) {
+                if (entry.lookup() instanceof RecordLookup.Found found) {
                     StoredRecord record = found.record();
-                    TreeContribution counted =
-                            TreeContribution.of(key, record.siblings(), record.copies());
-                    forest.apply(new RecordChange(partition, key, null, counted, false));
+                    TreeContribution contribution =
+                            TreeContribution.of(key, record.siblings(), record.replicaCount());
+                    forest.apply(new RecordChange(partition, key, null, contribution, false));
                     leaves.add(SHAPE.leafOf(key.hash()));
                 }
             }
@@ -108,14 +108,14 @@ final class TreeProbe {
     /** The root, all that is below it down to two levels, and every leaf that has a record. */
     private static List<TreeQuery> queries(PartitionId partition, List<Integer> leaves) {
         List<TreeQuery> queries = new ArrayList<>();
-        for (int copies = 1; copies <= MAX_COPIES; copies++) {
-            queries.add(TreeQuery.root(partition, copies));
+        for (int replicaCount = 1; replicaCount <= MAX_REPLICA_COUNT; replicaCount++) {
+            queries.add(TreeQuery.root(partition, replicaCount));
             for (int index = 0; index < TreeShape.FAN_OUT; index++) {
-                queries.add(new TreeQuery(partition, copies, 1, index));
+                queries.add(new TreeQuery(partition, replicaCount, 1, index));
             }
             for (int leaf : leaves) {
-                queries.add(new TreeQuery(partition, copies, 2, leaf / TreeShape.FAN_OUT));
-                queries.add(new TreeQuery(partition, copies, 3, leaf));
+                queries.add(new TreeQuery(partition, replicaCount, 2, leaf / TreeShape.FAN_OUT));
+                queries.add(new TreeQuery(partition, replicaCount, 3, leaf));
             }
         }
         return queries;

@@ -38,7 +38,7 @@ public record Axis(String label, Spacing spacing) {
         return new Axis(label, Spacing.LOGARITHMIC);
     }
 
-    Scale over(double... values) {
+    Scale scaleFor(double... values) {
         return switch (spacing) {
             case LINEAR -> Scale.linear(values);
             case SQUARE_ROOT -> Scale.squareRoot(values);

@@ -11,21 +11,22 @@ import java.util.Locale;
  * at 0, so bar lengths are proportional to values. A missing value is shown as –.
  *
  * @param title the chart's title
- * @param y the quantity and its unit
- * @param x the variable that distinguishes the groups
+ * @param yLabel the quantity and its unit
+ * @param xLabel the variable that distinguishes the groups
  * @param groups the group labels, of at most two lines each
  * @param bars at most {@value #MAX_BARS}, each with one reading for each group
  */
-public record BarChart(String title, String y, String x, List<String> groups, List<BarSeries> bars)
+public record BarChart(
+        String title, String yLabel, String xLabel, List<String> groups, List<BarSeries> bars)
         implements Chart {
 
     /** As many colours as a reader can tell apart. */
-    public static final int MAX_BARS = SvgBuilder.COLOURS;
+    public static final int MAX_BARS = SvgBuilder.COLOUR_COUNT;
 
     /** How much of a group's room its bars take. */
-    private static final double BARS_SHARE = .76;
+    private static final double BARS_WIDTH_FRACTION = .76;
 
-    private static final double WIDEST_BAR = 48;
+    private static final double MAX_BAR_WIDTH = 48;
 
     /** Lists that the caller may change afterwards. */
     public BarChart {
@@ -35,14 +36,14 @@ public record BarChart(String title, String y, String x, List<String> groups, Li
             throw new IllegalArgumentException(
                     bars.size() + " bars: a group has at most " + MAX_BARS);
         }
-        for (BarSeries one : bars) {
-            if (one.readings().size() != groups.size()) {
+        for (BarSeries series : bars) {
+            if (series.values().size() != groups.size()) {
                 throw new IllegalArgumentException(
                         String.format(
                                 Locale.ROOT,
                                 "%d bars '%s' for %d groups",
-                                one.readings().size(),
-                                one.label(),
+                                series.values().size(),
+                                series.label(),
                                 groups.size()));
             }
         }
@@ -50,46 +51,50 @@ public record BarChart(String title, String y, String x, List<String> groups, Li
 
     @Override
     public String svg() {
-        List<ChartLayout.Entry> legend = new ArrayList<>();
+        List<ChartLayout.LegendEntry> legend = new ArrayList<>();
         for (int i = 0; i < bars.size(); i++) {
-            legend.add(new ChartLayout.Entry(i, Swatch.BAR, bars.get(i).label()));
+            legend.add(new ChartLayout.LegendEntry(i, Swatch.BAR, bars.get(i).label()));
         }
-        Scale up =
+        Scale yScale =
                 Scale.linear(
-                        ChartLayout.reach(
-                                bars.stream().flatMap(one -> one.readings().stream()).toList()));
-        ChartLayout frame = new ChartLayout(title, legend, y, up);
-        double room = (frame.right() - frame.left()) / Math.max(1, groups.size());
-        double width = Math.min(WIDEST_BAR, BARS_SHARE * room / Math.max(1, bars.size()));
+                        ChartLayout.axisValues(
+                                bars.stream()
+                                        .flatMap(series -> series.values().stream())
+                                        .toList()));
+        ChartLayout layout = new ChartLayout(title, legend, yLabel, yScale);
+        double groupWidth = (layout.right() - layout.left()) / Math.max(1, groups.size());
+        double width =
+                Math.min(
+                        MAX_BAR_WIDTH, BARS_WIDTH_FRACTION * groupWidth / Math.max(1, bars.size()));
         for (int group = 0; group < groups.size(); group++) {
-            double middle = frame.left() + (group + .5) * room;
+            double middle = layout.left() + (group + .5) * groupWidth;
             String[] lines = groups.get(group).split("\n", 2);
             for (int line = 0; line < lines.length; line++) {
-                frame.drawing()
+                layout.drawing()
                         .text(
                                 line == 0 ? "" : "quiet",
                                 Anchor.MIDDLE,
                                 middle,
-                                frame.bottom() + 15 + 14 * line,
+                                layout.bottom() + 15 + 14 * line,
                                 lines[line]);
             }
             for (int bar = 0; bar < bars.size(); bar++) {
                 double x = middle + (bar - bars.size() / 2.0) * width;
-                draw(frame, bar, x, width, bars.get(bar).readings().get(group));
+                draw(layout, bar, x, width, bars.get(bar).values().get(group));
             }
         }
-        frame.footing(x);
-        return frame.drawing().finished();
+        layout.drawXAxis(xLabel);
+        return layout.drawing().build();
     }
 
     private static void draw(
-            ChartLayout frame, int colour, double x, double width, MeasuredValue reading) {
-        if (!Double.isFinite(reading.value())) {
-            frame.drawing().text("quiet", Anchor.MIDDLE, x + width / 2, frame.bottom() - 4, "–");
+            ChartLayout layout, int colour, double x, double width, MeasuredValue measurement) {
+        if (!Double.isFinite(measurement.value())) {
+            layout.drawing().text("quiet", Anchor.MIDDLE, x + width / 2, layout.bottom() - 4, "–");
             return;
         }
-        double top = frame.y(reading.value());
-        frame.drawing().rectangle("fill c" + colour, x, top, width - 1, frame.bottom() - top);
-        frame.whisker(x + width / 2, reading);
+        double top = layout.y(measurement.value());
+        layout.drawing().rectangle("fill c" + colour, x, top, width - 1, layout.bottom() - top);
+        layout.drawWhisker(x + width / 2, measurement);
     }
 }

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 public record BarGridChart(
         String title,
         List<String> notes,
-        List<Label> rows,
+        List<RowLabel> rows,
         List<String> columns,
         List<Panel> panels)
         implements Chart {
@@ -21,48 +21,50 @@ public record BarGridChart(
     private static final int LABEL_WIDTH = 116;
     private static final int COLUMN_WIDTH = 82;
     private static final int BAR_WIDTH = 52;
-    private static final int LINE = 20;
+    private static final int LINE_HEIGHT = 20;
     private static final int MIN_WIDTH = 520;
 
     /** The name of a row. Consecutive rows of one group stand under its heading. */
-    public record Label(String group, String name) {}
+    public record RowLabel(String group, String name) {}
 
     /** A panel has a list of bars for each column, with one bar for each row. */
     public record Panel(String title, List<List<Bar>> columns) {}
 
-    public record Bar(MeasuredValue figure, String unit, String text) {
-        private double end() {
-            return figure.hasSpread() ? Math.max(figure.value(), figure.high()) : figure.value();
+    public record Bar(MeasuredValue measurement, String unit, String text) {
+        private double maxValue() {
+            return measurement.hasSpread()
+                    ? Math.max(measurement.value(), measurement.high())
+                    : measurement.value();
         }
     }
 
     @Override
     public String svg() {
-        int top = MARGIN + LINE * (notes.size() + 3);
+        int top = MARGIN + LINE_HEIGHT * (notes.size() + 3);
         int groups = (int) IntStream.range(0, rows.size()).filter(this::startsGroup).count();
-        int width = Math.max(MIN_WIDTH, left(panels.size(), 0));
-        int height = top + LINE * rows.size() + (LINE + 8) * groups + MARGIN;
+        int width = Math.max(MIN_WIDTH, columnX(panels.size(), 0));
+        int height = top + LINE_HEIGHT * rows.size() + (LINE_HEIGHT + 8) * groups + MARGIN;
         SvgBuilder svg = new SvgBuilder(width, height, title);
         svg.text("title", Anchor.START, MARGIN, MARGIN + 12, title);
         for (int i = 0; i < notes.size(); i++) {
             svg.text("quiet", Anchor.START, MARGIN, MARGIN + 32 + 16 * i, notes.get(i));
         }
         for (int panel = 0; panel < panels.size(); panel++) {
-            int x = left(panel, 0);
-            svg.text("", Anchor.START, x, top - LINE, panels.get(panel).title());
-            svg.line("axis", x, top - 14, left(panel, columns.size()), top - 14);
+            int x = columnX(panel, 0);
+            svg.text("", Anchor.START, x, top - LINE_HEIGHT, panels.get(panel).title());
+            svg.line("axis", x, top - 14, columnX(panel, columns.size()), top - 14);
             for (int column = 0; column < columns.size(); column++) {
-                svg.text("quiet", Anchor.START, left(panel, column), top, columns.get(column));
+                svg.text("quiet", Anchor.START, columnX(panel, column), top, columns.get(column));
             }
         }
         int y = top;
         for (int row = 0; row < rows.size(); row++) {
             if (startsGroup(row)) {
                 svg.line("grid", MARGIN, y + 10, width - MARGIN, y + 10);
-                y += LINE + 8;
+                y += LINE_HEIGHT + 8;
                 svg.text("quiet", Anchor.START, MARGIN, y, rows.get(row).group());
             }
-            y += LINE;
+            y += LINE_HEIGHT;
             svg.text("", Anchor.START, MARGIN + 10, y, rows.get(row).name());
             for (int panel = 0; panel < panels.size(); panel++) {
                 for (int column = 0; column < columns.size(); column++) {
@@ -70,19 +72,19 @@ public record BarGridChart(
                             svg,
                             panels.get(panel).columns().get(column).get(row),
                             column,
-                            left(panel, column),
+                            columnX(panel, column),
                             y);
                 }
             }
         }
-        return svg.finished();
+        return svg.build();
     }
 
     private boolean startsGroup(int row) {
         return row == 0 || !rows.get(row).group().equals(rows.get(row - 1).group());
     }
 
-    private int left(int panel, int column) {
+    private int columnX(int panel, int column) {
         return MARGIN
                 + LABEL_WIDTH
                 + panel * (columns.size() * COLUMN_WIDTH + MARGIN)
@@ -90,27 +92,27 @@ public record BarGridChart(
     }
 
     private void draw(SvgBuilder svg, Bar bar, int colour, double x, double y) {
-        MeasuredValue figure = bar.figure();
-        if (Double.isNaN(figure.value()) || figure.value() <= 0) {
+        MeasuredValue measurement = bar.measurement();
+        if (Double.isNaN(measurement.value()) || measurement.value() <= 0) {
             svg.text("quiet", Anchor.START, x, y, bar.text());
             return;
         }
-        double scale = BAR_WIDTH / longest(bar.unit());
-        double end = x + scale * bar.end();
-        svg.rectangle("fill c" + colour, x, y - 11, Math.max(1, scale * figure.value()), 14);
-        if (figure.hasSpread()) {
-            svg.line("whisker", x + scale * figure.low(), y - 4, end, y - 4);
+        double scale = BAR_WIDTH / maxValue(bar.unit());
+        double end = x + scale * bar.maxValue();
+        svg.rectangle("fill c" + colour, x, y - 11, Math.max(1, scale * measurement.value()), 14);
+        if (measurement.hasSpread()) {
+            svg.line("whisker", x + scale * measurement.low(), y - 4, end, y - 4);
             svg.line("whisker", end, y - 7, end, y - 1);
         }
         svg.text("", Anchor.START, end + 4, y, bar.text());
     }
 
-    private double longest(String unit) {
+    private double maxValue(String unit) {
         return panels.stream()
                 .flatMap(panel -> panel.columns().stream())
                 .flatMap(List::stream)
                 .filter(bar -> bar.unit().equals(unit))
-                .mapToDouble(Bar::end)
+                .mapToDouble(Bar::maxValue)
                 .filter(Double::isFinite)
                 .max()
                 .orElseThrow();

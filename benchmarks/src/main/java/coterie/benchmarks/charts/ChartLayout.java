@@ -12,14 +12,14 @@ final class ChartLayout {
     private static final int WIDTH = 800;
     private static final int HEIGHT = 440;
     private static final double MARGIN = 16;
-    private static final double BELOW = 58;
+    private static final double BOTTOM_MARGIN = 58;
     private static final double TITLE_HEIGHT = 40;
-    private static final double ROW = 20;
-    private static final double SWATCH = 26;
-    private static final double BETWEEN_ENTRIES = 20;
+    private static final double ROW_HEIGHT = 20;
+    private static final double SWATCH_WIDTH = 26;
+    private static final double LEGEND_GAP = 20;
 
     private final SvgBuilder drawing;
-    private final Scale y;
+    private final Scale yScale;
     private final double left;
     private final double top;
 
@@ -30,7 +30,7 @@ final class ChartLayout {
      * @param kind of its swatch
      * @param label beside it
      */
-    record Entry(int colour, Swatch kind, String label) {}
+    record LegendEntry(int colour, Swatch kind, String label) {}
 
     /** The symbol beside a label in the legend. */
     enum Swatch {
@@ -40,33 +40,33 @@ final class ChartLayout {
     }
 
     /** Draws all but what is below the plot and within it. */
-    ChartLayout(String title, List<Entry> legend, String yLabel, Scale y) {
+    ChartLayout(String title, List<LegendEntry> legend, String yLabel, Scale yScale) {
         drawing = new SvgBuilder(WIDTH, HEIGHT, title);
-        this.y = y;
-        double widest =
-                y.ticks().stream()
-                        .mapToDouble(tick -> SvgBuilder.width(Scale.written(tick)))
+        this.yScale = yScale;
+        double maxTickWidth =
+                yScale.ticks().stream()
+                        .mapToDouble(tick -> SvgBuilder.textWidth(Scale.formatTick(tick)))
                         .max()
                         .orElse(0);
-        left = MARGIN + ROW + widest + 8;
+        left = MARGIN + ROW_HEIGHT + maxTickWidth + 8;
         drawing.text("title", Anchor.START, MARGIN, 26, title);
-        top = legend(legend) + 14;
-        drawing.textUpwards("quiet", MARGIN + 8, (top + bottom()) / 2, yLabel);
-        for (double tick : y.ticks()) {
+        top = drawLegend(legend) + 14;
+        drawing.verticalText("quiet", MARGIN + 8, (top + bottom()) / 2, yLabel);
+        for (double tick : yScale.ticks()) {
             drawing.line("grid", left, y(tick), right(), y(tick));
-            drawing.text("quiet", Anchor.END, left - 8, y(tick) + 4, Scale.written(tick));
+            drawing.text("quiet", Anchor.END, left - 8, y(tick) + 4, Scale.formatTick(tick));
         }
     }
 
     /** Returns where it ends. */
-    private double legend(List<Entry> legend) {
+    private double drawLegend(List<LegendEntry> legend) {
         double x = MARGIN;
-        double middle = TITLE_HEIGHT + ROW / 2;
-        for (Entry entry : legend) {
-            double width = SWATCH + SvgBuilder.width(entry.label());
+        double middle = TITLE_HEIGHT + ROW_HEIGHT / 2;
+        for (LegendEntry entry : legend) {
+            double width = SWATCH_WIDTH + SvgBuilder.textWidth(entry.label());
             if (x > MARGIN && x + width > WIDTH - MARGIN) {
                 x = MARGIN;
-                middle += ROW;
+                middle += ROW_HEIGHT;
             }
             switch (entry.kind()) {
                 case LINE -> {
@@ -77,10 +77,10 @@ final class ChartLayout {
                         drawing.line("line dashed c" + entry.colour(), x, middle, x + 20, middle);
                 case BAR -> drawing.rectangle("fill c" + entry.colour(), x + 4, middle - 6, 12, 12);
             }
-            drawing.text("", Anchor.START, x + SWATCH, middle + 4, entry.label());
-            x += width + BETWEEN_ENTRIES;
+            drawing.text("", Anchor.START, x + SWATCH_WIDTH, middle + 4, entry.label());
+            x += width + LEGEND_GAP;
         }
-        return middle + ROW / 2;
+        return middle + ROW_HEIGHT / 2;
     }
 
     SvgBuilder drawing() {
@@ -100,25 +100,25 @@ final class ChartLayout {
     }
 
     double bottom() {
-        return HEIGHT - BELOW;
+        return HEIGHT - BOTTOM_MARGIN;
     }
 
     /** Where a value stands, from the top of the picture. */
     double y(double value) {
-        return bottom() - y.share(value) * (bottom() - top);
+        return bottom() - yScale.fractionOf(value) * (bottom() - top);
     }
 
     /** The line below the plot, and what it measures. */
-    void footing(String label) {
+    void drawXAxis(String label) {
         drawing.line("axis", left, bottom(), right(), bottom());
         drawing.text("quiet", Anchor.MIDDLE, (left + right()) / 2, HEIGHT - 12, label);
     }
 
     /** From the least of the runs to the greatest. */
-    void whisker(double x, MeasuredValue reading) {
-        if (reading.hasSpread()) {
-            double low = y(reading.low());
-            double high = y(reading.high());
+    void drawWhisker(double x, MeasuredValue measurement) {
+        if (measurement.hasSpread()) {
+            double low = y(measurement.low());
+            double high = y(measurement.high());
             drawing.line("whisker", x, low, x, high);
             drawing.line("whisker", x - 3, low, x + 3, low);
             drawing.line("whisker", x - 3, high, x + 3, high);
@@ -126,13 +126,13 @@ final class ChartLayout {
     }
 
     /** All that an axis must reach. */
-    static double[] reach(List<MeasuredValue> readings) {
+    static double[] axisValues(List<MeasuredValue> measurements) {
         List<Double> values = new ArrayList<>();
-        for (MeasuredValue reading : readings) {
-            values.add(reading.value());
-            if (reading.hasSpread()) {
-                values.add(reading.low());
-                values.add(reading.high());
+        for (MeasuredValue measurement : measurements) {
+            values.add(measurement.value());
+            if (measurement.hasSpread()) {
+                values.add(measurement.low());
+                values.add(measurement.high());
             }
         }
         return values.stream().mapToDouble(Double::doubleValue).toArray();

@@ -13,14 +13,14 @@ import java.util.stream.Stream;
  * @param title the chart's title
  * @param x the horizontal axis
  * @param y the vertical axis
- * @param series at most {@value #MAX_SOLID} solid ones; the first must be solid
- * @param marks markers on the x axis, within or beyond the range of the points
+ * @param series at most {@value #MAX_SOLID_LINES} solid ones; the first must be solid
+ * @param markers markers on the x axis, within or beyond the range of the points
  */
-public record LineChart(String title, Axis x, Axis y, List<Series> series, List<AxisMarker> marks)
+public record LineChart(String title, Axis x, Axis y, List<Series> series, List<AxisMarker> markers)
         implements Chart {
 
     /** As many colours as a reader can tell apart. */
-    public static final int MAX_SOLID = SvgBuilder.COLOURS;
+    public static final int MAX_SOLID_LINES = SvgBuilder.COLOUR_COUNT;
 
     /** A line of more points than these shows none of them as a mark. */
     private static final int MAX_MARKED_POINTS = 40;
@@ -28,10 +28,11 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
     /** Lists that the caller may change afterwards. */
     public LineChart {
         series = List.copyOf(series);
-        marks = List.copyOf(marks);
-        long solid = series.stream().filter(one -> !one.isDashed()).count();
-        if (solid > MAX_SOLID) {
-            throw new IllegalArgumentException(solid + " lines: a chart has at most " + MAX_SOLID);
+        markers = List.copyOf(markers);
+        long solidCount = series.stream().filter(line -> !line.isDashed()).count();
+        if (solidCount > MAX_SOLID_LINES) {
+            throw new IllegalArgumentException(
+                    solidCount + " lines: a chart has at most " + MAX_SOLID_LINES);
         }
         if (!series.isEmpty() && series.getFirst().isDashed()) {
             throw new IllegalArgumentException(
@@ -46,42 +47,45 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
 
     @Override
     public String svg() {
-        Scale across =
-                x.over(
+        Scale xScale =
+                x.scaleFor(
                         DoubleStream.concat(
                                         points().mapToDouble(Point::x),
-                                        marks.stream().mapToDouble(AxisMarker::x))
+                                        markers.stream().mapToDouble(AxisMarker::x))
                                 .toArray());
-        Scale up = y.over(ChartLayout.reach(points().map(Point::y).toList()));
-        List<ChartLayout.Entry> legend = new ArrayList<>();
+        Scale yScale = y.scaleFor(ChartLayout.axisValues(points().map(Point::y).toList()));
+        List<ChartLayout.LegendEntry> legend = new ArrayList<>();
         int[] colours = colours();
         for (int i = 0; i < colours.length; i++) {
-            Series one = series.get(i);
+            Series line = series.get(i);
             legend.add(
-                    new ChartLayout.Entry(
-                            colours[i], one.isDashed() ? Swatch.DASHED : Swatch.LINE, one.label()));
+                    new ChartLayout.LegendEntry(
+                            colours[i],
+                            line.isDashed() ? Swatch.DASHED : Swatch.LINE,
+                            line.label()));
         }
-        ChartLayout frame = new ChartLayout(title, legend, y.label(), up);
-        SvgBuilder drawing = frame.drawing();
-        for (double tick : across.ticks()) {
-            double place = place(frame, across, tick);
-            drawing.line("grid", place, frame.top(), place, frame.bottom());
-            drawing.text("quiet", Anchor.MIDDLE, place, frame.bottom() + 18, Scale.written(tick));
+        ChartLayout layout = new ChartLayout(title, legend, y.label(), yScale);
+        SvgBuilder drawing = layout.drawing();
+        for (double tick : xScale.ticks()) {
+            double position = xPosition(layout, xScale, tick);
+            drawing.line("grid", position, layout.top(), position, layout.bottom());
+            drawing.text(
+                    "quiet", Anchor.MIDDLE, position, layout.bottom() + 18, Scale.formatTick(tick));
         }
-        frame.footing(x.label());
-        for (AxisMarker mark : marks) {
-            double place = place(frame, across, mark.x());
-            drawing.line("mark", place, frame.top(), place, frame.bottom());
-            drawing.text("quiet", Anchor.START, place + 5, frame.top() + 12, mark.label());
+        layout.drawXAxis(x.label());
+        for (AxisMarker marker : markers) {
+            double position = xPosition(layout, xScale, marker.x());
+            drawing.line("mark", position, layout.top(), position, layout.bottom());
+            drawing.text("quiet", Anchor.START, position + 5, layout.top() + 12, marker.label());
         }
         for (int i = 0; i < colours.length; i++) {
-            draw(series.get(i), colours[i], frame, across, up);
+            draw(series.get(i), colours[i], layout, xScale, yScale);
         }
-        return drawing.finished();
+        return drawing.build();
     }
 
     private Stream<Point> points() {
-        return series.stream().flatMap(one -> one.points().stream());
+        return series.stream().flatMap(line -> line.points().stream());
     }
 
     private int[] colours() {
@@ -94,35 +98,38 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
         return colours;
     }
 
-    private static double place(ChartLayout frame, Scale across, double value) {
-        return frame.left() + across.share(value) * (frame.right() - frame.left());
+    private static double xPosition(ChartLayout layout, Scale xScale, double value) {
+        return layout.left() + xScale.fractionOf(value) * (layout.right() - layout.left());
     }
 
-    private static void draw(Series series, int colour, ChartLayout frame, Scale across, Scale up) {
-        String look = (series.isDashed() ? "line dashed c" : "line c") + colour;
-        boolean isMarked = !series.isDashed() && series.points().size() <= MAX_MARKED_POINTS;
-        List<double[]> unbroken = new ArrayList<>();
-        List<double[]> marked = new ArrayList<>();
+    private static void draw(
+            Series series, int colour, ChartLayout layout, Scale xScale, Scale yScale) {
+        String cssClass = (series.isDashed() ? "line dashed c" : "line c") + colour;
+        boolean hasPointMarkers = !series.isDashed() && series.points().size() <= MAX_MARKED_POINTS;
+        List<double[]> segment = new ArrayList<>();
+        List<double[]> markerPositions = new ArrayList<>();
         for (Point point : series.points()) {
-            if (!across.shows(point.x()) || !up.shows(point.y().value())) {
-                path(frame.drawing(), look, unbroken);
+            if (!xScale.canShow(point.x()) || !yScale.canShow(point.y().value())) {
+                flushSegment(layout.drawing(), cssClass, segment);
                 continue;
             }
-            double[] place = {place(frame, across, point.x()), frame.y(point.y().value())};
-            unbroken.add(place);
-            frame.whisker(place[0], point.y());
-            if (isMarked) {
-                marked.add(place);
+            double[] position = {xPosition(layout, xScale, point.x()), layout.y(point.y().value())};
+            segment.add(position);
+            layout.drawWhisker(position[0], point.y());
+            if (hasPointMarkers) {
+                markerPositions.add(position);
             }
         }
-        path(frame.drawing(), look, unbroken);
-        marked.forEach(place -> frame.drawing().point(colour, place[0], place[1]));
+        flushSegment(layout.drawing(), cssClass, segment);
+        markerPositions.forEach(
+                position -> layout.drawing().point(colour, position[0], position[1]));
     }
 
-    private static void path(SvgBuilder drawing, String look, List<double[]> places) {
-        if (places.size() > 1) {
-            drawing.path(look, places);
+    private static void flushSegment(
+            SvgBuilder drawing, String cssClass, List<double[]> positions) {
+        if (positions.size() > 1) {
+            drawing.path(cssClass, positions);
         }
-        places.clear();
+        positions.clear();
     }
 }

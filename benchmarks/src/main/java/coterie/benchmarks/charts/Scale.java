@@ -45,15 +45,15 @@ final class Scale {
     static Scale linear(double... values) {
         DoubleSummaryStatistics extent =
                 Arrays.stream(values).filter(Double::isFinite).summaryStatistics();
-        double least = extent.getCount() == 0 ? 0 : Math.min(0, extent.getMin());
-        double most = extent.getCount() == 0 ? 0 : Math.max(0, extent.getMax());
-        if (most == least) {
-            most = 1;
+        double min = extent.getCount() == 0 ? 0 : Math.min(0, extent.getMin());
+        double max = extent.getCount() == 0 ? 0 : Math.max(0, extent.getMax());
+        if (max == min) {
+            max = 1;
         }
-        double step = atLeast((most - least) / MAX_STEPS);
+        double step = roundUpToTick((max - min) / MAX_STEPS);
         // Rounding must neither add an empty step nor cut the last value off.
-        long first = (long) Math.floor(least / step + 1e-9);
-        long last = (long) Math.ceil(most / step - 1e-9);
+        long first = (long) Math.floor(min / step + 1e-9);
+        long last = (long) Math.ceil(max / step - 1e-9);
         List<Double> ticks = new ArrayList<>();
         for (long i = first; i <= last; i++) {
             ticks.add(rounded(i * step));
@@ -64,9 +64,9 @@ final class Scale {
     static Scale squareRoot(double... values) {
         double high = linear(Arrays.stream(values).filter(value -> value >= 0).toArray()).high;
         Deque<Double> ticks = new ArrayDeque<>(List.of(rounded(high)));
-        for (double tick = atMost(high / 1.5);
+        for (double tick = roundDownToTick(high / 1.5);
                 Math.sqrt(tick / high) >= MIN_DISTANCE;
-                tick = atMost(tick / 1.5)) {
+                tick = roundDownToTick(tick / 1.5)) {
             if (Math.sqrt(ticks.getFirst() / high) - Math.sqrt(tick / high) >= MIN_DISTANCE) {
                 ticks.addFirst(rounded(tick));
             }
@@ -80,15 +80,15 @@ final class Scale {
                 Arrays.stream(values)
                         .filter(value -> Double.isFinite(value) && value > 0)
                         .summaryStatistics();
-        double least = extent.getCount() == 0 ? 1 : extent.getMin();
-        double most = extent.getCount() == 0 ? 10 : extent.getMax();
-        double high = atLeast(most);
-        double low = atMost(least);
+        double min = extent.getCount() == 0 ? 1 : extent.getMin();
+        double max = extent.getCount() == 0 ? 10 : extent.getMax();
+        double high = roundUpToTick(max);
+        double low = roundDownToTick(min);
         if (high == low) {
-            high = atLeast(high * 1.5);
+            high = roundUpToTick(high * 1.5);
         }
         List<Double> ticks = new ArrayList<>();
-        for (double tick = low; tick <= high * (1 + 1e-9); tick = atLeast(tick * 1.5)) {
+        for (double tick = low; tick <= high * (1 + 1e-9); tick = roundUpToTick(tick * 1.5)) {
             ticks.add(rounded(tick));
         }
         if (ticks.size() > MAX_LOGARITHMIC_TICKS) {
@@ -98,7 +98,7 @@ final class Scale {
     }
 
     /** The least of 1, 2 and 5 times a power of ten that is not below. */
-    private static double atLeast(double value) {
+    private static double roundUpToTick(double value) {
         int exponent = (int) Math.floor(Math.log10(value)) - 1;
         while (true) {
             for (int mantissa : MANTISSAS) {
@@ -113,8 +113,8 @@ final class Scale {
     }
 
     /** The greatest of them that is not above: the reciprocals of such numbers are such numbers. */
-    private static double atMost(double value) {
-        return 1 / atLeast(1 / value);
+    private static double roundDownToTick(double value) {
+        return 1 / roundUpToTick(1 / value);
     }
 
     private static double rounded(double value) {
@@ -122,7 +122,7 @@ final class Scale {
     }
 
     /** Whether the value has a place here. */
-    boolean shows(double value) {
+    boolean canShow(double value) {
         return switch (spacing) {
             case LINEAR -> Double.isFinite(value);
             case SQUARE_ROOT -> Double.isFinite(value) && value >= 0;
@@ -131,17 +131,17 @@ final class Scale {
     }
 
     /** How far along the axis a value stands, 0 at its beginning, 1 at its end; within these. */
-    double share(double value) {
+    double fractionOf(double value) {
         if (value <= low) {
             return 0;
         }
-        double share =
+        double fraction =
                 switch (spacing) {
                     case LINEAR -> (value - low) / (high - low);
                     case SQUARE_ROOT -> Math.sqrt(value / high);
                     case LOGARITHMIC -> Math.log(value / low) / Math.log(high / low);
                 };
-        return Math.min(1, share);
+        return Math.min(1, fraction);
     }
 
     /** In ascending order. */
@@ -150,7 +150,7 @@ final class Scale {
     }
 
     /** As it is written beside the axis. */
-    static String written(double tick) {
+    static String formatTick(double tick) {
         return new DecimalFormat("#,##0.######", DecimalFormatSymbols.getInstance(Locale.ROOT))
                 .format(tick);
     }

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * A sequence diagram of a {@link ProtocolTrace}, with the text of each step beside its lanes and
  * arrows.
  */
-public record SequenceChart(ProtocolTrace play) implements Chart {
+public record SequenceChart(ProtocolTrace trace) implements Chart {
     private static final int TIME_COLUMNS = 11;
     private static final int LANE_COLUMNS = 6;
     private static final int ROW_PIXELS = 18;
@@ -20,32 +20,36 @@ public record SequenceChart(ProtocolTrace play) implements Chart {
 
     @Override
     public String title() {
-        return play.title().strip().replace('\n', ' ');
+        return trace.title().strip().replace('\n', ' ');
     }
 
-    private List<String> ending() {
-        return play.ending().stream()
+    private List<String> summaryLines() {
+        return trace.ending().stream()
                 .map(step -> (step.from() + " " + step.text()).strip())
                 .toList();
     }
 
-    private String unit() {
-        return play.steps().getFirst().millis().isEmpty() ? "" : "ms";
+    private String timeUnit() {
+        return trace.steps().getFirst().millis().isEmpty() ? "" : "ms";
     }
 
     /** For a terminal. */
     public String text() {
         StringBuilder names = new StringBuilder();
-        play.lanes()
+        trace.lanes()
                 .forEach(lane ->
                         names.append(lane).repeat(' ', Math.max(1, LANE_COLUMNS - lane.length())));
         List<String> lines =
                 new ArrayList<>(
-                        List.of(play.title().strip(), "", row(unit(), names.toString().strip())));
-        play.steps()
-                .forEach(step -> lines.add(row(step.millis(), lanes(step) + "  " + step.text())));
+                        List.of(
+                                trace.title().strip(),
+                                "",
+                                row(timeUnit(), names.toString().strip())));
+        trace.steps()
+                .forEach(step ->
+                        lines.add(row(step.millis(), renderLanes(step) + "  " + step.text())));
         lines.add("");
-        lines.addAll(ending());
+        lines.addAll(summaryLines());
         return String.join("\n", lines) + "\n";
     }
 
@@ -53,54 +57,60 @@ public record SequenceChart(ProtocolTrace play) implements Chart {
         return " ".repeat(Math.max(0, TIME_COLUMNS - 2 - time.length())) + time + "  " + rest;
     }
 
-    private String lanes(ProtocolTrace.Step step) {
-        char[] cells =
+    private String renderLanes(ProtocolTrace.Step step) {
+        char[] characters =
                 ("│" + " ".repeat(LANE_COLUMNS - 1))
-                        .repeat(play.lanes().size())
+                        .repeat(trace.lanes().size())
                         .strip()
                         .toCharArray();
-        int from = LANE_COLUMNS * play.lanes().indexOf(step.from());
+        int from = LANE_COLUMNS * trace.lanes().indexOf(step.from());
         if (step.to() != null) {
-            int to = LANE_COLUMNS * play.lanes().indexOf(step.to());
-            Arrays.fill(cells, Math.min(from, to) + 1, Math.max(from, to), '─');
-            cells[from] = from < to ? '├' : '┤';
-            cells[from < to ? to - 1 : to + 1] = step.lost() ? '×' : from < to ? '>' : '<';
+            int to = LANE_COLUMNS * trace.lanes().indexOf(step.to());
+            Arrays.fill(characters, Math.min(from, to) + 1, Math.max(from, to), '─');
+            characters[from] = from < to ? '├' : '┤';
+            characters[from < to ? to - 1 : to + 1] = step.lost() ? '×' : from < to ? '>' : '<';
         } else if (from >= 0) {
-            cells[from] = '●';
+            characters[from] = '●';
         } else {
-            Arrays.fill(cells, '┄');
+            Arrays.fill(characters, '┄');
         }
-        return new String(cells);
+        return new String(characters);
     }
 
-    private int x(String lane) {
-        return FIRST_LANE_PIXELS + LANE_PIXELS * play.lanes().indexOf(lane);
+    private int laneX(String lane) {
+        return FIRST_LANE_PIXELS + LANE_PIXELS * trace.lanes().indexOf(lane);
     }
 
     @Override
     public String svg() {
-        List<String> heading = play.title().lines().toList();
-        int words = x(play.lanes().getLast()) + LANE_PIXELS / 2;
+        List<String> heading = trace.title().lines().toList();
+        int textX = laneX(trace.lanes().getLast()) + LANE_PIXELS / 2;
         double width =
                 Math.max(
-                        words + widest(play.steps().stream().map(ProtocolTrace.Step::text)),
-                        MARGIN_PIXELS + widest(Stream.concat(heading.stream(), ending().stream())));
+                        textX + maxWidth(trace.steps().stream().map(ProtocolTrace.Step::text)),
+                        MARGIN_PIXELS
+                                + maxWidth(
+                                        Stream.concat(heading.stream(), summaryLines().stream())));
         int top = (heading.size() + 2) * ROW_PIXELS;
-        int bottom = top + (play.steps().size() + 1) * ROW_PIXELS;
+        int bottom = top + (trace.steps().size() + 1) * ROW_PIXELS;
         SvgBuilder drawing =
                 new SvgBuilder(
                         (int) width + MARGIN_PIXELS,
-                        bottom + (ending().size() + 1) * ROW_PIXELS,
+                        bottom + (summaryLines().size() + 1) * ROW_PIXELS,
                         title());
-        write(drawing, heading, ROW_PIXELS / 3);
+        drawLines(drawing, heading, ROW_PIXELS / 3);
         drawing.text(
-                "quiet", SvgBuilder.Anchor.END, FIRST_LANE_PIXELS - 2 * MARGIN_PIXELS, top, unit());
-        for (String lane : play.lanes()) {
-            drawing.text("title", SvgBuilder.Anchor.MIDDLE, x(lane), top, lane);
-            drawing.line("grid", x(lane), top + 6, x(lane), bottom);
+                "quiet",
+                SvgBuilder.Anchor.END,
+                FIRST_LANE_PIXELS - 2 * MARGIN_PIXELS,
+                top,
+                timeUnit());
+        for (String lane : trace.lanes()) {
+            drawing.text("title", SvgBuilder.Anchor.MIDDLE, laneX(lane), top, lane);
+            drawing.line("grid", laneX(lane), top + 6, laneX(lane), bottom);
         }
         int y = top;
-        for (ProtocolTrace.Step step : play.steps()) {
+        for (ProtocolTrace.Step step : trace.steps()) {
             y += ROW_PIXELS;
             drawing.text(
                     "quiet",
@@ -111,26 +121,26 @@ public record SequenceChart(ProtocolTrace play) implements Chart {
             drawing.text(
                     step.to() == null ? "quiet" : "",
                     SvgBuilder.Anchor.START,
-                    words,
+                    textX,
                     y + 4,
                     step.text());
             draw(drawing, step, y);
         }
-        write(drawing, ending(), bottom);
-        return drawing.finished();
+        drawLines(drawing, summaryLines(), bottom);
+        return drawing.build();
     }
 
-    private static double widest(Stream<String> texts) {
-        return texts.mapToDouble(SvgBuilder::width).max().orElse(0);
+    private static double maxWidth(Stream<String> texts) {
+        return texts.mapToDouble(SvgBuilder::textWidth).max().orElse(0);
     }
 
-    private static void write(SvgBuilder drawing, List<String> lines, int below) {
+    private static void drawLines(SvgBuilder drawing, List<String> lines, int top) {
         for (int i = 0; i < lines.size(); i++) {
             drawing.text(
                     "",
                     SvgBuilder.Anchor.START,
                     MARGIN_PIXELS,
-                    below + (i + 1) * ROW_PIXELS,
+                    top + (i + 1) * ROW_PIXELS,
                     lines.get(i));
         }
     }
@@ -138,24 +148,25 @@ public record SequenceChart(ProtocolTrace play) implements Chart {
     private void draw(SvgBuilder drawing, ProtocolTrace.Step step, int y) {
         String receiver = step.to();
         if (receiver != null) {
-            int tip = x(receiver);
-            int back = tip + 7 * Integer.signum(x(step.from()) - tip);
+            int tip = laneX(receiver);
+            int arrowheadBase = tip + 7 * Integer.signum(laneX(step.from()) - tip);
             if (step.lost()) {
-                drawing.line("line dashed c1", x(step.from()), y, back, y);
-                drawing.text("title", SvgBuilder.Anchor.MIDDLE, back, y + 5, "×");
+                drawing.line("line dashed c1", laneX(step.from()), y, arrowheadBase, y);
+                drawing.text("title", SvgBuilder.Anchor.MIDDLE, arrowheadBase, y + 5, "×");
             } else {
-                drawing.line("line c0", x(step.from()), y, tip, y);
+                drawing.line("line c0", laneX(step.from()), y, tip, y);
                 drawing.path(
                         "fill c0",
                         List.of(
-                                new double[] {back, y - 5},
+                                new double[] {arrowheadBase, y - 5},
                                 new double[] {tip, y},
-                                new double[] {back, y + 5}));
+                                new double[] {arrowheadBase, y + 5}));
             }
         } else if (step.from().isEmpty()) {
-            drawing.line("mark", x(play.lanes().getFirst()), y, x(play.lanes().getLast()), y);
+            drawing.line(
+                    "mark", laneX(trace.lanes().getFirst()), y, laneX(trace.lanes().getLast()), y);
         } else {
-            drawing.point(4, x(step.from()), y);
+            drawing.point(4, laneX(step.from()), y);
         }
     }
 }

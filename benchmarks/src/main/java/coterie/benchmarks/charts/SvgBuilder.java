@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 final class SvgBuilder {
 
     /** How many colours there are: the classes {@code c0} to {@code c7}. */
-    static final int COLOURS = 8;
+    static final int COLOUR_COUNT = 8;
 
     /*
      * The colours are those of Okabe and Ito, which colour-blind readers tell apart, or close to
@@ -80,28 +80,28 @@ final class SvgBuilder {
     }
 
     /** How wide a text is, roughly: it is not known which font shows it. */
-    static double width(String text) {
+    static double textWidth(String text) {
         return 6.7 * text.length();
     }
 
-    void line(String look, double x1, double y1, double x2, double y2) {
+    void line(String cssClass, double x1, double y1, double x2, double y2) {
         add(
                 String.format(
                         Locale.ROOT,
                         "<line class=\"%s\" x1=\"%.1f\" y1=\"%.1f\" x2=\"%.1f\" y2=\"%.1f\"/>",
-                        look,
+                        cssClass,
                         x1,
                         y1,
                         x2,
                         y2));
     }
 
-    void rectangle(String look, double x, double y, double width, double height) {
+    void rectangle(String cssClass, double x, double y, double width, double height) {
         add(
                 String.format(
                         Locale.ROOT,
                         "<rect class=\"%s\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\"/>",
-                        look,
+                        cssClass,
                         x,
                         y,
                         width,
@@ -111,17 +111,17 @@ final class SvgBuilder {
     /**
      * Lines from each place to the next.
      *
-     * @param places each x and y
+     * @param points each x and y
      */
-    void path(String look, List<double[]> places) {
+    void path(String cssClass, List<double[]> points) {
         add(
                 String.format(
                         Locale.ROOT,
                         "<polyline class=\"%s\" points=\"%s\"/>",
-                        look,
-                        places.stream()
-                                .map(place ->
-                                        String.format(Locale.ROOT, "%.1f,%.1f", place[0], place[1]))
+                        cssClass,
+                        points.stream()
+                                .map(point ->
+                                        String.format(Locale.ROOT, "%.1f,%.1f", point[0], point[1]))
                                 .collect(Collectors.joining(" "))));
     }
 
@@ -146,12 +146,12 @@ final class SvgBuilder {
                         shape));
     }
 
-    void text(String look, Anchor anchor, double x, double y, String text) {
+    void text(String cssClass, Anchor anchor, double x, double y, String text) {
         add(
                 String.format(
                         Locale.ROOT,
                         "<text class=\"%s\" text-anchor=\"%s\" x=\"%.1f\" y=\"%.1f\">%s</text>",
-                        look,
+                        cssClass,
                         anchor.name().toLowerCase(Locale.ROOT),
                         x,
                         y,
@@ -159,19 +159,19 @@ final class SvgBuilder {
     }
 
     /** Upwards, its middle at the place. */
-    void textUpwards(String look, double x, double y, String text) {
+    void verticalText(String cssClass, double x, double y, String text) {
         add(
                 String.format(
                         Locale.ROOT,
                         "<text class=\"%s\" text-anchor=\"middle\" transform=\"translate(%.1f,%.1f)"
                                 + " rotate(-90)\">%s</text>",
-                        look,
+                        cssClass,
                         x,
                         y,
                         escaped(text)));
     }
 
-    String finished() {
+    String build() {
         return out + "</svg>\n";
     }
 

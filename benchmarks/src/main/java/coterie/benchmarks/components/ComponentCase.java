@@ -16,10 +16,10 @@ import org.openjdk.jmh.results.RunResult;
 record ComponentCase(String name, SortedMap<String, String> parameters) {
 
     /** How many are in progress at once, where a benchmark has such groups. */
-    private static final String TOGETHER = "together";
+    private static final String CONCURRENCY_PARAM = "together";
 
-    private static final String SUFFIX = "Benchmark";
-    private static final String ALLOCATED = "gc.alloc.rate.norm";
+    private static final String CLASS_NAME_SUFFIX = "Benchmark";
+    private static final String ALLOCATION_METRIC = "gc.alloc.rate.norm";
 
     /**
      * The result of one run.
@@ -27,26 +27,26 @@ record ComponentCase(String name, SortedMap<String, String> parameters) {
      * @param nanos the time per operation
      * @param bytes the bytes allocated per operation, or NaN if unknown
      */
-    record Figure(double nanos, double bytes) {}
+    record Cost(double nanos, double bytes) {}
 
     static ComponentCase of(RunResult result) {
         BenchmarkParams params = result.getParams();
-        String[] words = params.getBenchmark().split("\\.", -1);
+        String[] nameParts = params.getBenchmark().split("\\.", -1);
         SortedMap<String, String> parameters = new TreeMap<>();
         Collection<String> keys = params.getParamsKeys();
         keys.forEach(key -> parameters.put(key, params.getParam(key)));
-        String type = words[words.length - 2].replace(SUFFIX, "");
-        return new ComponentCase(type + "." + words[words.length - 1], parameters);
+        String type = nameParts[nameParts.length - 2].replace(CLASS_NAME_SUFFIX, "");
+        return new ComponentCase(type + "." + nameParts[nameParts.length - 1], parameters);
     }
 
     /** Of one operation, also where so many are measured together. */
-    static Figure figure(RunResult result) {
+    static Cost costPerOperation(RunResult result) {
         BenchmarkParams params = result.getParams();
-        String group = params.getParam(TOGETHER);
-        double operations = group == null ? 1 : Integer.parseInt(group);
+        String concurrency = params.getParam(CONCURRENCY_PARAM);
+        double operations = concurrency == null ? 1 : Integer.parseInt(concurrency);
         double nanos = params.getTimeUnit().toNanos(1) * result.getPrimaryResult().getScore();
-        Result<?> allocated = result.getSecondaryResults().get(ALLOCATED);
+        Result<?> allocated = result.getSecondaryResults().get(ALLOCATION_METRIC);
         double bytes = allocated == null ? Double.NaN : allocated.getScore();
-        return new Figure(nanos / operations, bytes / operations);
+        return new Cost(nanos / operations, bytes / operations);
     }
 }

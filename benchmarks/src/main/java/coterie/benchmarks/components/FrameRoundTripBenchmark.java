@@ -13,7 +13,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -69,11 +69,11 @@ import org.openjdk.jmh.annotations.Warmup;
 public class FrameRoundTripBenchmark {
     static {
         // Nobody wants to read that connections end when the benchmark does.
-        Logging.level("warn");
+        Logging.setLevel("warn");
     }
 
-    private static final NodeId ASKS = new NodeId("n1");
-    private static final NodeId ANSWERS = new NodeId("n2");
+    private static final NodeId SENDER = new NodeId("n1");
+    private static final NodeId RESPONDER = new NodeId("n2");
     private static final int VALUE_BYTES = 1024;
     private static final long TIMEOUT_SECONDS = 10;
 
@@ -89,12 +89,12 @@ public class FrameRoundTripBenchmark {
                             new Dot(new Actor(1, 1), 1),
                             1_795_000_000_000L,
                             new Content("application/octet-stream", new byte[VALUE_BYTES])));
-    private final Semaphore answered = new Semaphore(0);
+    private final Semaphore replies = new Semaphore(0);
     private final CountDownLatch connected = new CountDownLatch(2);
     private final SortedMap<NodeId, HostPort> addresses = new TreeMap<>();
     private final List<PeerTransport> transports = new ArrayList<>();
     private @Nullable Vertx vertx;
-    private @Nullable ShardLoop asking;
+    private @Nullable ShardLoop senderLoop;
 
     /** Made by JMH. */
     public FrameRoundTripBenchmark() {}
@@ -102,22 +102,26 @@ public class FrameRoundTripBenchmark {
     /** Connects the two. */
     @Setup
     public void connect() throws IOException, InterruptedException {
-        Vertx loops = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
-        vertx = loops;
-        addresses.put(ASKS, freeAddress());
-        addresses.put(ANSWERS, freeAddress());
-        PeerTransport one = create(loops, ASKS);
-        PeerTransport two = create(loops, ANSWERS);
-        asking = one.shards().getFirst();
-        await(one.start(new Asker(), () -> List.of(1L), () -> Epoch.FIRST));
-        ShardLoop answering = two.shards().getFirst();
-        await(two.start(new Answerer(answering), () -> List.of(2L), () -> Epoch.FIRST));
+        Vertx eventLoops = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
+        vertx = eventLoops;
+        addresses.put(SENDER, freeAddress());
+        addresses.put(RESPONDER, freeAddress());
+        PeerTransport sender = createTransport(eventLoops, SENDER);
+        PeerTransport responder = createTransport(eventLoops, RESPONDER);
+        senderLoop = sender.shards().getFirst();
+        await(sender.start(new SenderListener(), () -> List.of(1L), () -> Epoch.FIRST));
+        ShardLoop responderLoop = responder.shards().getFirst();
+        await(
+                responder.start(
+                        new ResponderListener(responderLoop),
+                        () -> List.of(2L),
+                        () -> Epoch.FIRST));
         if (!connected.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException("the two do not find each other");
         }
     }
 
-    private PeerTransport create(Vertx loops, NodeId self) {
+    private PeerTransport createTransport(Vertx eventLoops, NodeId self) {
         HostPort address = addresses.getOrDefault(self, new HostPort("127.0.0.1", 0));
         PeerSettings settings =
                 new PeerSettings(
@@ -127,15 +131,15 @@ public class FrameRoundTripBenchmark {
                         address,
                         address,
                         addresses,
-                        PeerSettings.Limits.forValuesOf(1 << 20));
+                        PeerSettings.Limits.forMaxValueBytes(1 << 20));
         PeerTransport transport =
                 PeerTransport.create(
-                        loops,
+                        eventLoops,
                         settings,
                         1,
-                        broken ->
+                        error ->
                                 System.getLogger("benchmark")
-                                        .log(System.Logger.Level.ERROR, "broken", broken));
+                                        .log(System.Logger.Level.ERROR, "broken", error));
         transports.add(transport);
         return transport;
     }
@@ -147,9 +151,9 @@ public class FrameRoundTripBenchmark {
     }
 
     private static void await(Future<?> future) throws InterruptedException {
-        CountDownLatch ended = new CountDownLatch(1);
-        future.onComplete(_ -> ended.countDown());
-        if (!ended.await(TIMEOUT_SECONDS, TimeUnit.SECONDS) || future.failed()) {
+        CountDownLatch completed = new CountDownLatch(1);
+        future.onComplete(_ -> completed.countDown());
+        if (!completed.await(TIMEOUT_SECONDS, TimeUnit.SECONDS) || future.failed()) {
             throw new IllegalStateException("not done", future.cause());
         }
     }
@@ -168,7 +172,7 @@ public class FrameRoundTripBenchmark {
     /** So many requests and their answers. */
     @Benchmark
     public void roundTrips() throws InterruptedException {
-        ShardLoop loop = asking;
+        ShardLoop loop = senderLoop;
         if (loop == null) {
             throw new IllegalStateException("not connected");
         }
@@ -177,44 +181,44 @@ public class FrameRoundTripBenchmark {
                     for (int i = 0; i < together; i++) {
                         loop.environment()
                                 .send(
-                                        ANSWERS,
+                                        RESPONDER,
                                         new PeerRequest.Read(
                                                 (long) i << 8, Epoch.FIRST, key, 3, 1, false));
                     }
                 });
-        answered.acquire(together);
+        replies.acquire(together);
     }
 
-    private class Asker implements PeerListener {
+    private class SenderListener implements PeerListener {
         @Override
-        public void received(NodeId from, Message message) {
-            answered.release();
+        public void onMessage(NodeId from, Message message) {
+            replies.release();
         }
 
         @Override
-        public void connected(NodeId peer) {
+        public void onConnected(NodeId peer) {
             connected.countDown();
         }
 
         @Override
-        public void disconnected(NodeId peer) {}
+        public void onDisconnected(NodeId peer) {}
 
         @Override
-        public void turnedAway(NodeId by, String detail) {}
+        public void onRejectedAsFormerMember(NodeId peer, String detail) {}
     }
 
-    private final class Answerer extends Asker {
+    private final class ResponderListener extends SenderListener {
         private final ShardLoop loop;
 
-        Answerer(ShardLoop loop) {
+        ResponderListener(ShardLoop loop) {
             this.loop = loop;
         }
 
         @Override
-        public void received(NodeId from, Message message) {
+        public void onMessage(NodeId from, Message message) {
             PeerReply reply =
                     new PeerReply.ReadReply(
-                            message.id(), Epoch.FIRST, new SharedRecord(value, 3), true);
+                            message.id(), Epoch.FIRST, new ReplicatedRecord(value, 3), true);
             loop.mailbox().post(() -> loop.environment().send(from, reply));
         }
     }

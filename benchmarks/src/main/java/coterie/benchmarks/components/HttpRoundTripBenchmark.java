@@ -54,7 +54,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class HttpRoundTripBenchmark {
     static {
         // Nobody wants to read that connections end when the benchmark does.
-        Logging.level("warn");
+        Logging.setLevel("warn");
     }
 
     private static final int VALUE_BYTES = 1024;
@@ -64,11 +64,11 @@ public class HttpRoundTripBenchmark {
     public String request = "GET";
 
     private final byte[] buffer = new byte[1 << 14];
-    private byte[] encoded = {};
+    private byte[] requestBytes = {};
     private @Nullable TempDirectory directory;
     private @Nullable LocalCluster cluster;
     private @Nullable Socket socket;
-    private volatile @Nullable Throwable broken;
+    private volatile @Nullable Throwable invariantViolation;
 
     /** Made by JMH. */
     public HttpRoundTripBenchmark() {}
@@ -76,54 +76,55 @@ public class HttpRoundTripBenchmark {
     /** Starts the node and writes the key. */
     @Setup
     public void start() throws IOException, StartException, InterruptedException {
-        int port = Ports.free(1).getFirst();
-        HostContext host = new HostContext(1, "benchmark", invariant -> broken = invariant);
+        int port = Ports.findFree(1).getFirst();
+        HostContext host =
+                new HostContext(1, "benchmark", violation -> invariantViolation = violation);
         SettingSources sources = new SettingSources().flag(Setting.STORAGE_DURABILITY, "async");
         directory = TempDirectory.create();
         cluster = new LocalCluster(1, port, directory.path(), Settings.from(sources), host);
         cluster.start();
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setTcpNoDelay(true);
-        encoded = bucket();
+        requestBytes = putBucketRequest();
         int _ = roundTrip();
-        encoded = value();
+        requestBytes = putValueRequest();
         int _ = roundTrip();
-        encoded =
+        requestBytes =
                 switch (request) {
-                    case "PUT" -> value();
-                    case "HEALTH" -> head("GET /health/live", "");
-                    default -> head("GET /v1/kv/benchmark/key", "");
+                    case "PUT" -> putValueRequest();
+                    case "HEALTH" -> encodeHeaders("GET /health/live", "");
+                    default -> encodeHeaders("GET /v1/kv/benchmark/key", "");
                 };
     }
 
-    private static byte[] head(String line, String headers) {
+    private static byte[] encodeHeaders(String line, String headers) {
         return (line + " HTTP/1.1\r\nHost: localhost\r\n" + headers + "\r\n")
                 .getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Lets writes supersede what is there, so that none needs a context. */
-    private static byte[] bucket() {
+    private static byte[] putBucketRequest() {
         byte[] properties =
                 "{\"conflict\":\"last-write-wins\"}".getBytes(StandardCharsets.US_ASCII);
         return put("/v1/buckets/benchmark", "application/json", properties);
     }
 
-    private static byte[] value() {
+    private static byte[] putValueRequest() {
         return put("/v1/kv/benchmark/key", "application/octet-stream", new byte[VALUE_BYTES]);
     }
 
     private static byte[] put(String path, String type, byte[] body) {
-        byte[] head =
-                head(
+        byte[] headers =
+                encodeHeaders(
                         "PUT " + path,
                         String.format(
                                 Locale.ROOT,
                                 "Content-Type: %s\r\nContent-Length: %d\r\n",
                                 type,
                                 body.length));
-        byte[] all = Arrays.copyOf(head, head.length + body.length);
-        System.arraycopy(body, 0, all, head.length, body.length);
-        return all;
+        byte[] bytes = Arrays.copyOf(headers, headers.length + body.length);
+        System.arraycopy(body, 0, bytes, headers.length, body.length);
+        return bytes;
     }
 
     /** Stops the node, and fails where it has broken an invariant. */
@@ -139,50 +140,50 @@ public class HttpRoundTripBenchmark {
         if (directory != null) {
             directory.close();
         }
-        Throwable invariant = broken;
-        if (invariant != null) {
-            throw new IllegalStateException("what was measured was broken", invariant);
+        Throwable violation = invariantViolation;
+        if (violation != null) {
+            throw new IllegalStateException("what was measured was broken", violation);
         }
     }
 
     /** A request and its answer; returns the answer's status. */
     @Benchmark
     public int roundTrip() throws IOException {
-        Socket open = socket;
-        if (open == null) {
+        Socket connection = socket;
+        if (connection == null) {
             throw new IllegalStateException("no connection");
         }
-        open.getOutputStream().write(encoded);
-        return answer(open.getInputStream());
+        connection.getOutputStream().write(requestBytes);
+        return readResponse(connection.getInputStream());
     }
 
-    private int answer(InputStream in) throws IOException {
+    private int readResponse(InputStream in) throws IOException {
         int filled = 0;
-        int body = -1;
-        while (body < 0) {
+        int bodyOffset = -1;
+        while (bodyOffset < 0) {
             filled += read(in, filled);
-            body = endOfHead(filled);
+            bodyOffset = endOfHeaders(filled);
         }
-        String head = new String(buffer, 0, body, StandardCharsets.ISO_8859_1);
-        int status = Integer.parseInt(head, 9, 12, 10);
+        String headers = new String(buffer, 0, bodyOffset, StandardCharsets.ISO_8859_1);
+        int status = Integer.parseInt(headers, 9, 12, 10);
         if (status / 100 != 2) {
-            throw new IOException("the node answered " + head);
+            throw new IOException("the node answered " + headers);
         }
-        for (int end = body + length(head); filled < end; ) {
+        for (int end = bodyOffset + contentLength(headers); filled < end; ) {
             filled += read(in, filled);
         }
         return status;
     }
 
-    private int read(InputStream in, int at) throws IOException {
-        int count = in.read(buffer, at, buffer.length - at);
+    private int read(InputStream in, int offset) throws IOException {
+        int count = in.read(buffer, offset, buffer.length - offset);
         if (count <= 0) {
             throw new EOFException("the node hung up");
         }
         return count;
     }
 
-    private int endOfHead(int filled) {
+    private int endOfHeaders(int filled) {
         for (int i = 3; i < filled; i++) {
             if (buffer[i] == '\n' && buffer[i - 1] == '\r' && buffer[i - 2] == '\n') {
                 return i + 1;
@@ -191,9 +192,12 @@ public class HttpRoundTripBenchmark {
         return -1;
     }
 
-    private static int length(String head) {
+    private static int contentLength(String headers) {
         String name = "content-length: ";
-        int at = head.toLowerCase(Locale.ROOT).indexOf(name);
-        return at < 0 ? 0 : Integer.parseInt(head, at + name.length(), head.indexOf('\r', at), 10);
+        int offset = headers.toLowerCase(Locale.ROOT).indexOf(name);
+        return offset < 0
+                ? 0
+                : Integer.parseInt(
+                        headers, offset + name.length(), headers.indexOf('\r', offset), 10);
     }
 }

@@ -39,27 +39,27 @@ public class ShardReadBenchmark {
 
     /** Makes the shard. */
     @Setup
-    public void make() throws IOException, InterruptedException {
-        shard = TempShard.make(false);
+    public void createShard() throws IOException, InterruptedException {
+        shard = TempShard.create(false);
     }
 
     /** Deletes it. */
     @TearDown
-    public void delete() throws IOException, InterruptedException {
-        present().close();
+    public void deleteShard() throws IOException, InterruptedException {
+        requireShard().close();
     }
 
     /** A read. */
     @Benchmark
     public @Nullable RecordLookup read() throws InterruptedException {
-        return present().read();
+        return requireShard().read();
     }
 
-    private TempShard present() {
-        TempShard present = shard;
-        if (present == null) {
+    private TempShard requireShard() {
+        TempShard current = shard;
+        if (current == null) {
             throw new IllegalStateException("no shard was made");
         }
-        return present;
+        return current;
     }
 }

@@ -52,27 +52,27 @@ public class ShardWriteBenchmark {
 
     /** Makes the shard. */
     @Setup
-    public void make() throws IOException, InterruptedException {
-        shard = TempShard.make(synced);
+    public void createShard() throws IOException, InterruptedException {
+        shard = TempShard.create(synced);
     }
 
     /** Deletes it. */
     @TearDown
-    public void delete() throws IOException, InterruptedException {
-        present().close();
+    public void deleteShard() throws IOException, InterruptedException {
+        requireShard().close();
     }
 
     /** A group. */
     @Benchmark
     public void write() throws InterruptedException {
-        present().write(together);
+        requireShard().write(together);
     }
 
-    private TempShard present() {
-        TempShard present = shard;
-        if (present == null) {
+    private TempShard requireShard() {
+        TempShard current = shard;
+        if (current == null) {
             throw new IllegalStateException("no shard was made");
         }
-        return present;
+        return current;
     }
 }

@@ -37,28 +37,28 @@ final class TempShard {
 
     private static final int VALUE_BYTES = 1024;
     private static final int PARTITIONS = 64;
-    private static final int COPIES = 3;
-    private static final int FILLED_AT_ONCE = 500;
+    private static final int REPLICA_COUNT = 3;
+    private static final int FILL_BATCH_SIZE = 500;
     private static final long WRITTEN_AT_MILLIS = 1_795_000_000_000L;
     private static final Duration SYNC_INTERVAL = Duration.ofMillis(200);
     private static final SiblingLimits LIMITS = new SiblingLimits(100, 10L << 20);
 
     private final TempDirectory directory;
-    private final DataDirectory data;
+    private final DataDirectory dataDirectory;
     private final StorageEngine engine;
     private final Key[] keys = new Key[KEYS];
     private final AtomicReferenceArray<@Nullable CausalContext> contexts =
             new AtomicReferenceArray<>(KEYS);
     private final AtomicReference<@Nullable UpdateOutcome> failure = new AtomicReference<>();
-    private final Semaphore done = new Semaphore(0);
+    private final Semaphore completions = new Semaphore(0);
     private final SplittableRandom random = new SplittableRandom(1);
     private final Content value;
-    private volatile @Nullable RecordLookup held;
+    private volatile @Nullable RecordLookup lastLookup;
 
-    private TempShard(TempDirectory directory, DataDirectory data) throws IOException {
+    private TempShard(TempDirectory directory, DataDirectory dataDirectory) throws IOException {
         this.directory = directory;
-        this.data = data;
-        this.engine = data.openShard(0, new Partitioner(PARTITIONS), Runnable::run);
+        this.dataDirectory = dataDirectory;
+        this.engine = dataDirectory.openShard(0, new Partitioner(PARTITIONS), Runnable::run);
         byte[] bytes = new byte[VALUE_BYTES];
         random.nextBytes(bytes);
         this.value = new Content("application/octet-stream", bytes);
@@ -70,11 +70,11 @@ final class TempShard {
     }
 
     /** Makes one and fills it. */
-    static TempShard make(boolean synced) throws IOException, InterruptedException {
+    static TempShard create(boolean synced) throws IOException, InterruptedException {
         TempDirectory directory = TempDirectory.create();
         NodeId node = new NodeId("n1");
         StorageSettings settings = StorageSettings.defaults(1);
-        DataDirectory data =
+        DataDirectory dataDirectory =
                 DataDirectory.open(
                         directory.path(),
                         ClusterId.of(List.of(node), PARTITIONS),
@@ -82,9 +82,9 @@ final class TempShard {
                         synced
                                 ? settings
                                 : settings.withDurability(Durability.ASYNC, SYNC_INTERVAL));
-        TempShard shard = new TempShard(directory, data);
-        for (int from = 0; from < KEYS; from += FILLED_AT_ONCE) {
-            shard.writeFrom(from, FILLED_AT_ONCE);
+        TempShard shard = new TempShard(directory, dataDirectory);
+        for (int from = 0; from < KEYS; from += FILL_BATCH_SIZE) {
+            shard.writeFrom(from, FILL_BATCH_SIZE);
         }
         return shard;
     }
@@ -92,16 +92,16 @@ final class TempShard {
     /**
      * Overwrites so many keys at once, side by side but from a random one on, and waits for all.
      */
-    void write(int together) throws InterruptedException {
-        writeFrom(random.nextInt(KEYS), together);
+    void write(int count) throws InterruptedException {
+        writeFrom(random.nextInt(KEYS), count);
     }
 
-    private void writeFrom(int first, int together) throws InterruptedException {
-        for (int i = 0; i < together; i++) {
+    private void writeFrom(int first, int count) throws InterruptedException {
+        for (int i = 0; i < count; i++) {
             // The keys lie all over the store: what orders them is their hash.
             writeOne((first + i) % KEYS);
         }
-        done.acquire(together);
+        completions.acquire(count);
         UpdateOutcome failed = failure.get();
         if (failed != null) {
             throw new IllegalStateException("not stored: " + failed);
@@ -110,20 +110,21 @@ final class TempShard {
 
     private void writeOne(int key) {
         CoordinatedWrite write =
-                new CoordinatedWrite(contexts.get(key), value, WRITTEN_AT_MILLIS, COPIES, LIMITS);
+                new CoordinatedWrite(
+                        contexts.get(key), value, WRITTEN_AT_MILLIS, REPLICA_COUNT, LIMITS);
         engine.update(
-                new Slot.Own(keys[key]),
+                new Slot.LocalReplica(keys[key]),
                 write,
                 new UpdateListener() {
                     @Override
-                    public void completed(UpdateOutcome outcome) {
+                    public void onCompleted(UpdateOutcome outcome) {
                         if (outcome instanceof UpdateOutcome.Durable durable
                                 && durable.change() instanceof Change.Store store) {
                             contexts.set(key, store.record().siblings().context());
                         } else {
                             failure.set(outcome);
                         }
-                        done.release();
+                        completions.release();
                     }
                 });
     }
@@ -132,12 +133,12 @@ final class TempShard {
     @Nullable RecordLookup read() throws InterruptedException {
         engine.read(
                 keys[random.nextInt(KEYS)],
-                found -> {
-                    held = found;
-                    done.release();
+                lookup -> {
+                    lastLookup = lookup;
+                    completions.release();
                 });
-        done.acquire();
-        return held;
+        completions.acquire();
+        return lastLookup;
     }
 
     /** Closes it and deletes its directory. */
@@ -145,7 +146,7 @@ final class TempShard {
         CountDownLatch closed = new CountDownLatch(1);
         engine.close(closed::countDown);
         closed.await();
-        data.close();
+        dataDirectory.close();
         directory.close();
     }
 }

@@ -4,7 +4,7 @@
  * coterie.benchmarks.components.ShardReadBenchmark}, {@link
  * coterie.benchmarks.components.FrameRoundTripBenchmark} and {@link
  * coterie.benchmarks.components.HttpRoundTripBenchmark}. {@link
- * coterie.benchmarks.components.PartsCommand} prints one table of all components.
+ * coterie.benchmarks.components.ComponentsCommand} prints one table of all components.
  *
  * <p>This package must not depend on how the components are combined. {@code
  * coterie.benchmarks.quorums} measures whole requests.

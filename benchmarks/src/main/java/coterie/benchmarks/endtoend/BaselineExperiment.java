@@ -12,34 +12,34 @@ import java.util.List;
 /** Compares this build with another, such as the last release, in interleaved runs. */
 final class BaselineExperiment {
 
-    private static final String LAST_WRITE_WINS = "last";
-    private static final List<Integer> PERCENTS = List.of(50, 10);
+    private static final String LAST_WRITE_WINS_BUCKET = "last";
+    private static final List<Integer> PERCENTAGES_OF_PEAK = List.of(50, 10);
 
-    private final Testbed ground;
-    private final List<String> baseline;
+    private final Testbed testbed;
+    private final List<String> baselineLauncher;
 
     /**
-     * @param baseline the command that runs the other build
+     * @param baselineLauncher the command that runs the other build
      */
-    BaselineExperiment(Testbed ground, List<String> baseline) {
-        this.ground = ground;
-        this.baseline = baseline;
+    BaselineExperiment(Testbed testbed, List<String> baselineLauncher) {
+        this.testbed = testbed;
+        this.baselineLauncher = baselineLauncher;
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        try (ProcessCluster own = ground.startNodes();
-                ProcessCluster other =
-                        new ProcessCluster(baseline).startServe(Testbed.NODES, List.of())) {
-            List<Testbed.Case> owns = cases(own, "");
-            List<Testbed.Case> others = cases(other, ", baseline");
+        try (ProcessCluster currentCluster = testbed.startNodes();
+                ProcessCluster baselineCluster =
+                        new ProcessCluster(baselineLauncher).startServe(Testbed.NODES, List.of())) {
+            List<Testbed.Case> currentCases = cases(currentCluster, "");
+            List<Testbed.Case> baselineCases = cases(baselineCluster, ", baseline");
             List<VariantSummary> rows = new ArrayList<>();
-            for (int i = 0; i < owns.size(); i++) {
-                List<Testbed.Case> pair = List.of(owns.get(i), others.get(i));
+            for (int i = 0; i < currentCases.size(); i++) {
+                List<Testbed.Case> pair = List.of(currentCases.get(i), baselineCases.get(i));
                 // Each new kind of request makes both builds recompile.
-                ground.heat(pair);
-                rows.addAll(ground.rows(pair));
+                testbed.warmUp(pair);
+                rows.addAll(testbed.measureInterleaved(pair));
                 if (i == 0) {
-                    rows.addAll(atPartialLoad(pair, rows.getFirst().perSecond()));
+                    rows.addAll(measureAtPartialLoad(pair, rows.getFirst().perSecond()));
                 }
             }
 
@@ -51,51 +51,51 @@ final class BaselineExperiment {
         }
     }
 
-    private List<VariantSummary> atPartialLoad(List<Testbed.Case> pair, double peak)
+    private List<VariantSummary> measureAtPartialLoad(List<Testbed.Case> pair, double peak)
             throws IOException, InterruptedException {
         List<Testbed.Case> cases = new ArrayList<>();
-        for (int percent : PERCENTS) {
+        for (int percent : PERCENTAGES_OF_PEAK) {
             String name = percent + " % of the peak";
             cases.add(pair.getFirst().atRate(name, peak * percent / 100));
             cases.add(pair.getLast().atRate(name + ", baseline", peak * percent / 100));
         }
-        return ground.rows(cases);
+        return testbed.measureInterleaved(cases);
     }
 
     private List<Testbed.Case> cases(ProcessCluster cluster, String suffix)
             throws IOException, InterruptedException {
-        cluster.setBucket(LAST_WRITE_WINS, "{\"conflict\":\"last-write-wins\"}");
-        int keys = ground.scale().keys(Testbed.VALUE_BYTES);
-        SystemUnderTest nodes = cluster.subject();
+        cluster.setBucketProperties(LAST_WRITE_WINS_BUCKET, "{\"conflict\":\"last-write-wins\"}");
+        int keys = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
+        SystemUnderTest nodes = cluster.allNodes();
         Testbed.Case mixed =
-                ground.load(
+                testbed.newCase(
                                 nodes,
-                                LAST_WRITE_WINS,
+                                LAST_WRITE_WINS_BUCKET,
                                 keys,
                                 Testbed.VALUE_BYTES,
-                                ground.closed("50% reads" + suffix, Mix.A, 2, 2))
-                        .loaded();
-        Variant strong = ground.uniform("uncached strong writes" + suffix, Mix.W, 2, 2);
+                                testbed.closedLoop("50% reads" + suffix, Mix.A, 2, 2))
+                        .preload();
+        Variant strong = testbed.uniformClosedLoop("uncached strong writes" + suffix, Mix.W, 2, 2);
         List<Testbed.Case> cases =
                 List.of(
                         mixed,
-                        mixed.with(ground.closed("reads" + suffix, Mix.C, 2, 2)),
-                        mixed.with(ground.closed("writes" + suffix, Mix.W, 2, 2)),
-                        ground.load(
+                        mixed.with(testbed.closedLoop("reads" + suffix, Mix.C, 2, 2)),
+                        mixed.with(testbed.closedLoop("writes" + suffix, Mix.W, 2, 2)),
+                        testbed.newCase(
                                 nodes,
                                 "siblings",
                                 keys,
                                 Testbed.VALUE_BYTES,
-                                ground.closed("writes with siblings" + suffix, Mix.W, 2, 2),
+                                testbed.closedLoop("writes with siblings" + suffix, Mix.W, 2, 2),
                                 false),
-                        ground.load(
+                        testbed.newCase(
                                 nodes,
                                 "strong",
                                 20 * keys,
                                 Testbed.VALUE_BYTES,
-                                strong.with(strong.quorums().strong(true))));
+                                strong.with(strong.quorums().withStrong(true))));
 
-        ground.heat(mixed);
+        testbed.warmUp(mixed);
         return cases;
     }
 }

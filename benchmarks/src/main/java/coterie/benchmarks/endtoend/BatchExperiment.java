@@ -14,54 +14,56 @@ final class BatchExperiment {
     static final int KEYS_PER_BATCH = 100;
     private static final String BUCKET = "batches";
 
-    private final Testbed ground;
+    private final Testbed testbed;
 
-    BatchExperiment(Testbed ground) {
-        this.ground = ground;
+    BatchExperiment(Testbed testbed) {
+        this.testbed = testbed;
     }
 
     /** The same keys and mix in batches, each of which counts as one request. */
-    static Testbed.Case batched(Testbed ground, Testbed.Case single, String bucket) {
-        SystemUnderTest nodes = single.trial().subject();
-        return ground.load(
+    static Testbed.Case batched(Testbed testbed, Testbed.Case single, String bucket) {
+        SystemUnderTest nodes = single.trial().servers();
+        return testbed.newCase(
                 new SystemUnderTest(
                         nodes.endpoints(),
                         nodes.routing(),
-                        nodes.processes(),
+                        nodes.cpuTime(),
                         BatchCodec.protocol(KEYS_PER_BATCH, Testbed.VALUE_BYTES)),
                 bucket,
-                ground.scale().keys(Testbed.VALUE_BYTES) / KEYS_PER_BATCH,
-                BatchCodec.requestBytes(KEYS_PER_BATCH, Testbed.VALUE_BYTES),
+                testbed.size().keyCountFor(Testbed.VALUE_BYTES) / KEYS_PER_BATCH,
+                BatchCodec.maxRequestBytes(KEYS_PER_BATCH, Testbed.VALUE_BYTES),
                 single.trial().variant());
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        try (ProcessCluster cluster = ground.startNodes()) {
-            cluster.setBucket(BUCKET, "{\"conflict\":\"last-write-wins\"}");
-            SystemUnderTest nodes = cluster.subject();
-            int keys = ground.scale().keys(Testbed.VALUE_BYTES);
+        try (ProcessCluster cluster = testbed.startNodes()) {
+            cluster.setBucketProperties(BUCKET, "{\"conflict\":\"last-write-wins\"}");
+            SystemUnderTest nodes = cluster.allNodes();
+            int keys = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
             Testbed.Case single =
-                    ground.load(
+                    testbed.newCase(
                                     nodes,
                                     BUCKET,
                                     keys,
                                     Testbed.VALUE_BYTES,
-                                    ground.uniform("single writes", Mix.W, 2, 2))
-                            .loaded();
-            Testbed.Case batches = batched(ground, single, BUCKET);
+                                    testbed.uniformClosedLoop("single writes", Mix.W, 2, 2))
+                            .preload();
+            Testbed.Case batches = batched(testbed, single, BUCKET);
             List<Testbed.Case> cases =
                     List.of(
                             single,
-                            batches.closed("batches of writes", KeyDistribution.Name.uniform, 1),
-                            single.with(ground.uniform("single reads", Mix.C, 2, 2)),
-                            batches.with(ground.uniform("reads", Mix.C, 2, 2))
-                                    .closed("batches of reads", KeyDistribution.Name.uniform, 1));
-            ground.heat(cases);
+                            batches.closedLoop(
+                                    "batches of writes", KeyDistribution.Name.uniform, 1),
+                            single.with(testbed.uniformClosedLoop("single reads", Mix.C, 2, 2)),
+                            batches.with(testbed.uniformClosedLoop("reads", Mix.C, 2, 2))
+                                    .closedLoop(
+                                            "batches of reads", KeyDistribution.Name.uniform, 1));
+            testbed.warmUp(cases);
             return new ExperimentResult(
                     "batches",
                     "Single requests and batches: 1 KiB, uniform",
                     List.of("a batch counts as one request, and has " + KEYS_PER_BATCH + " keys"),
-                    ground.rows(cases));
+                    testbed.measureInterleaved(cases));
         }
     }
 }

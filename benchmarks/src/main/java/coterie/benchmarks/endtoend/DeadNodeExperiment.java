@@ -13,35 +13,43 @@ import java.util.concurrent.TimeUnit;
  * killed, in interleaved runs. Clients use the first two nodes of each.
  */
 final class DeadNodeExperiment {
-    private static final double SHARE = .6;
-    private static final int STAYING = 2;
+    private static final double FRACTION_OF_PEAK = .6;
+    private static final int SURVIVING_NODES = 2;
 
-    private final Testbed ground;
+    private final Testbed testbed;
 
-    DeadNodeExperiment(Testbed ground) {
-        this.ground = ground;
+    DeadNodeExperiment(Testbed testbed) {
+        this.testbed = testbed;
     }
 
-    ExperimentResult measure(ProcessCluster whole, PeakThroughput.Loaded loaded)
+    ExperimentResult measure(ProcessCluster healthyCluster, PeakThroughput.Calibration calibration)
             throws IOException, InterruptedException {
-        try (ProcessCluster broken = ground.startNodes()) {
-            Testbed.Case other = PeakThroughput.loaded(ground, broken);
-            broken.kill(Testbed.NODES - 1);
-            ground.progress().line("n3 of the second cluster was killed; its peers notice");
-            TimeUnit.NANOSECONDS.sleep(ground.scale().detection().toNanos());
-            ground.heat(other.at(broken.firstOf(STAYING)));
-            double rate = SHARE * loaded.peak().perSecond();
-            Testbed.Case quiet = loaded.load().at(whole.firstOf(STAYING)).atRate("quiet", rate);
-            Testbed.Case dead = other.at(broken.firstOf(STAYING)).atRate("one of three dead", rate);
-            List<VariantSummary> rows = ground.rows(List.of(quiet, dead));
+        try (ProcessCluster degradedCluster = testbed.startNodes()) {
+            Testbed.Case degradedLoad = PeakThroughput.preloadAndWarmUp(testbed, degradedCluster);
+            degradedCluster.kill(Testbed.NODES - 1);
+            testbed.progress().println("n3 of the second cluster was killed; its peers notice");
+            TimeUnit.NANOSECONDS.sleep(testbed.size().failureDetectionTime().toNanos());
+            testbed.warmUp(degradedLoad.withServers(degradedCluster.firstNodes(SURVIVING_NODES)));
+            double rate = FRACTION_OF_PEAK * calibration.peak().perSecond();
+            Testbed.Case healthyCase =
+                    calibration
+                            .load()
+                            .withServers(healthyCluster.firstNodes(SURVIVING_NODES))
+                            .atRate("quiet", rate);
+            Testbed.Case deadNodeCase =
+                    degradedLoad
+                            .withServers(degradedCluster.firstNodes(SURVIVING_NODES))
+                            .atRate("one of three dead", rate);
+            List<VariantSummary> rows =
+                    testbed.measureInterleaved(List.of(healthyCase, deadNodeCase));
             return new ExperimentResult(
                     "dead",
                     "At 60 % of the peak rate, with a dead node",
                     List.of(
-                            loaded.peak().told(),
+                            calibration.peak().description(),
                             format(
                                     "each on a cluster of its own; the dead node was killed %d s before the first run",
-                                    ground.scale().detection().toSeconds())),
+                                    testbed.size().failureDetectionTime().toSeconds())),
                     rows);
         }
     }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
  * processes together.
  */
 final class DiskWrites {
-    private static final int SECTORS_WRITTEN = 6;
+    private static final int SECTORS_WRITTEN_FIELD = 6;
     private static final int SECTOR_BYTES = 512;
 
     private DiskWrites() {}
@@ -18,15 +18,17 @@ final class DiskWrites {
      * Since the machine's start; NaN where the system does not tell. A process's own count is of
      * pages, not of writes.
      */
-    static double bytes() {
+    static double bytesSinceBoot() {
         try {
             String disk = Files.getFileStore(Path.of(System.getProperty("java.io.tmpdir"))).name();
-            Path counts =
+            Path statFile =
                     Path.of("/sys/class/block")
                             .resolve(Path.of(disk).toRealPath().getFileName())
                             .resolve("stat");
             return Double.parseDouble(
-                            Files.readString(counts).strip().split(" +", -1)[SECTORS_WRITTEN])
+                            Files.readString(statFile)
+                                    .strip()
+                                    .split(" +", -1)[SECTORS_WRITTEN_FIELD])
                     * SECTOR_BYTES;
         } catch (IOException _) {
             return Double.NaN;

@@ -1,9 +1,9 @@
 package coterie.benchmarks.endtoend;
 
-import static coterie.benchmarks.endtoend.DynamoRequests.BATCH_ITEMS;
-import static coterie.benchmarks.endtoend.DynamoRequests.COLLECTION_ITEMS;
-import static coterie.benchmarks.endtoend.DynamoRequests.INDEXED;
-import static coterie.benchmarks.endtoend.DynamoRequests.PLAIN;
+import static coterie.benchmarks.endtoend.DynamoRequests.INDEXED_TABLE;
+import static coterie.benchmarks.endtoend.DynamoRequests.ITEMS_PER_BATCH;
+import static coterie.benchmarks.endtoend.DynamoRequests.ITEMS_PER_COLLECTION;
+import static coterie.benchmarks.endtoend.DynamoRequests.PLAIN_TABLE;
 
 import coterie.benchmarks.harness.Formats;
 import coterie.benchmarks.load.AdminProbe;
@@ -12,7 +12,7 @@ import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.TextCodec;
-import coterie.benchmarks.load.TextCodec.Text;
+import coterie.benchmarks.load.TextCodec.TextRequest;
 import coterie.benchmarks.load.WireProtocol;
 import java.io.IOException;
 import java.util.List;
@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class DynamoExperiment {
 
     private static final int LOADING_CLIENTS = 8;
-    private static final int MAX_REQUEST_BYTES = 2 * BATCH_ITEMS * Testbed.VALUE_BYTES;
+    private static final int MAX_REQUEST_BYTES = 2 * ITEMS_PER_BATCH * Testbed.VALUE_BYTES;
 
-    private final Testbed ground;
+    private final Testbed testbed;
     private final int items;
 
     /** The size of the native bucket and of the indexed table, which take longer to load. */
-    private final int fewerItems;
+    private final int smallTableItems;
 
     /** Makes every put change its item, and move its index entry. */
     private final AtomicLong indexKey = new AtomicLong();
@@ -38,98 +38,119 @@ final class DynamoExperiment {
     /**
      * @param items the size of the table, or null for the scale's default
      */
-    DynamoExperiment(Testbed ground, @Nullable Integer items) {
-        int usual = ground.scale().keys(Testbed.VALUE_BYTES);
-        this.ground = ground;
-        this.items = items == null ? usual : items;
-        this.fewerItems = Math.min(this.items, usual);
-        if (this.items <= 0 || this.items % COLLECTION_ITEMS != 0) {
+    DynamoExperiment(Testbed testbed, @Nullable Integer items) {
+        int defaultItems = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
+        this.testbed = testbed;
+        this.items = items == null ? defaultItems : items;
+        this.smallTableItems = Math.min(this.items, defaultItems);
+        if (this.items <= 0 || this.items % ITEMS_PER_COLLECTION != 0) {
             throw new IllegalArgumentException(
                     "--items must be a positive multiple of "
-                            + COLLECTION_ITEMS
+                            + ITEMS_PER_COLLECTION
                             + ", not "
                             + items);
         }
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        try (ProcessCluster cluster = ground.startNodes()) {
-            SystemUnderTest nodes = cluster.subject();
+        try (ProcessCluster cluster = testbed.startNodes()) {
+            SystemUnderTest nodes = cluster.allNodes();
             // Loading retries, so it also waits until the new cluster serves collections.
             Testbed.Case strongWrites =
-                    writes(nodes, "strong write", fewerItems, DynamoRequests::strongWrite).loaded();
+                    writeCase(nodes, "strong write", smallTableItems, DynamoRequests::strongWrite)
+                            .preload();
             try (AdminProbe probe = new AdminProbe(nodes.endpoints())) {
-                for (String table : DynamoRequests.TABLES) {
-                    probe.dynamoDb("CreateTable", table);
+                for (String table : DynamoRequests.CREATE_TABLE_REQUESTS) {
+                    probe.callDynamoDb("CreateTable", table);
                 }
             }
-            fill(nodes, PLAIN, items);
-            fill(nodes, INDEXED, fewerItems);
+            fill(nodes, PLAIN_TABLE, items);
+            fill(nodes, INDEXED_TABLE, smallTableItems);
             List<Testbed.Case> cases =
                     List.of(
-                            reads(nodes, "strong read", fewerItems, 1, DynamoRequests::strongRead),
-                            reads(nodes, "GetItem", items, 1, DynamoRequests::getItem),
-                            reads(
+                            readCase(
+                                    nodes,
+                                    "strong read",
+                                    smallTableItems,
+                                    1,
+                                    DynamoRequests::strongRead),
+                            readCase(nodes, "GetItem", items, 1, DynamoRequests::getItem),
+                            readCase(
                                     nodes,
                                     "range read of 100",
-                                    fewerItems,
-                                    COLLECTION_ITEMS,
+                                    smallTableItems,
+                                    ITEMS_PER_COLLECTION,
                                     DynamoRequests::rangeRead),
-                            reads(
+                            readCase(
                                     nodes,
                                     "Query of 100",
                                     items,
-                                    COLLECTION_ITEMS,
+                                    ITEMS_PER_COLLECTION,
                                     DynamoRequests::query),
                             strongWrites,
-                            writes(nodes, "PutItem", items, puts(PLAIN)),
-                            writes(nodes, "PutItem with one index", fewerItems, puts(INDEXED)),
-                            writes(nodes, "ADD to one item", 1, _ -> DynamoRequests.add()));
-            ground.heat(cases);
+                            writeCase(nodes, "PutItem", items, putRequests(PLAIN_TABLE)),
+                            writeCase(
+                                    nodes,
+                                    "PutItem with one index",
+                                    smallTableItems,
+                                    putRequests(INDEXED_TABLE)),
+                            writeCase(
+                                    nodes,
+                                    "ADD to one item",
+                                    1,
+                                    _ -> DynamoRequests.incrementItem()));
+            testbed.warmUp(cases);
             return new ExperimentResult(
                     "dynamodb",
                     "The DynamoDB API and strong keys: 1 KiB, 64 clients, uniform, no signatures",
                     List.of(
                             Formats.format(
                                     "the table has %,d items; the native bucket and the indexed table have %,d",
-                                    items, fewerItems),
+                                    items, smallTableItems),
                             "each put to the indexed table changes the item's index key"),
-                    ground.rows(cases));
+                    testbed.measureInterleaved(cases));
         }
     }
 
-    private IntFunction<Text> puts(String table) {
+    private IntFunction<TextRequest> putRequests(String table) {
         return item -> DynamoRequests.putItem(table, item, indexKey.decrementAndGet());
     }
 
     private void fill(SystemUnderTest nodes, String table, int size)
             throws IOException, InterruptedException {
-        writes(nodes, table, size / BATCH_ITEMS, batch -> DynamoRequests.batch(table, batch))
-                .closed(table, KeyDistribution.Name.uniform, LOADING_CLIENTS)
-                .loaded();
+        writeCase(
+                        nodes,
+                        table,
+                        size / ITEMS_PER_BATCH,
+                        batch -> DynamoRequests.batchWriteItem(table, batch))
+                .closedLoop(table, KeyDistribution.Name.uniform, LOADING_CLIENTS)
+                .preload();
     }
 
-    private Testbed.Case reads(
-            SystemUnderTest nodes, String name, int size, int perRead, IntFunction<Text> requests) {
+    private Testbed.Case readCase(
+            SystemUnderTest nodes,
+            String name,
+            int size,
+            int itemsPerRead,
+            IntFunction<TextRequest> requests) {
         WireProtocol protocol =
-                TextCodec.protocol(requests, bytes -> bytes / Testbed.VALUE_BYTES >= perRead);
-        return load(nodes, name, Mix.C, size / perRead, protocol);
+                TextCodec.protocol(requests, bytes -> bytes / Testbed.VALUE_BYTES >= itemsPerRead);
+        return newCase(nodes, name, Mix.C, size / itemsPerRead, protocol);
     }
 
-    private Testbed.Case writes(
-            SystemUnderTest nodes, String name, int keys, IntFunction<Text> requests) {
+    private Testbed.Case writeCase(
+            SystemUnderTest nodes, String name, int keys, IntFunction<TextRequest> requests) {
         WireProtocol protocol = TextCodec.protocol(requests, bytes -> bytes < Testbed.VALUE_BYTES);
-        return load(nodes, name, Mix.W, keys, protocol);
+        return newCase(nodes, name, Mix.W, keys, protocol);
     }
 
-    private Testbed.Case load(
+    private Testbed.Case newCase(
             SystemUnderTest nodes, String name, Mix mix, int keys, WireProtocol protocol) {
-        return ground.load(
-                new SystemUnderTest(
-                        nodes.endpoints(), nodes.routing(), nodes.processes(), protocol),
+        return testbed.newCase(
+                new SystemUnderTest(nodes.endpoints(), nodes.routing(), nodes.cpuTime(), protocol),
                 "dynamodb",
                 keys,
                 MAX_REQUEST_BYTES,
-                ground.uniform(name, mix, 2, 2));
+                testbed.uniformClosedLoop(name, mix, 2, 2));
     }
 }

@@ -10,18 +10,18 @@ import java.util.Optional;
  *
  * @param name identifies its CSV lines and its chart's file
  * @param title its heading
- * @param remarks the lines below the heading
+ * @param notes the lines below the heading
  * @param rows the table's rows
  * @param chart its chart, if any
  */
 record ExperimentResult(
         String name,
         String title,
-        List<String> remarks,
+        List<String> notes,
         List<VariantSummary> rows,
         Optional<Chart> chart) {
     /** A section without a chart. */
-    ExperimentResult(String name, String title, List<String> remarks, List<VariantSummary> rows) {
-        this(name, title, remarks, rows, Optional.empty());
+    ExperimentResult(String name, String title, List<String> notes, List<VariantSummary> rows) {
+        this(name, title, notes, rows, Optional.empty());
     }
 }

@@ -8,26 +8,26 @@ import java.util.List;
  *
  * @param runs how often each case is run; medians are shown
  * @param warmup before each run
- * @param measured length of each run
- * @param heat how long a cluster is loaded before its first run, to warm up the JIT compiler
+ * @param runDuration length of each run
+ * @param jitWarmup how long a cluster is loaded before its first run, to warm up the JIT compiler
  * @param maxKeys the maximum number of keys in a bucket, except in {@link KeyCountExperiment}
- * @param bytes the maximum total size of a bucket's values
+ * @param maxBytes the maximum total size of a bucket's values
  * @param keyCounts the key counts to compare, ascending
- * @param percents of the peak rate at which latency is measured
- * @param steps the durations of normal load, of overload, and of normal load again
- * @param detection the time allowed for the other nodes to detect a dead node
+ * @param loadPercentages of the peak rate at which latency is measured
+ * @param overloadPhases the durations of normal load, of overload, and of normal load again
+ * @param failureDetectionTime the time allowed for the other nodes to detect a dead node
  */
 record ExperimentSize(
         int runs,
         Duration warmup,
-        Duration measured,
-        Duration heat,
+        Duration runDuration,
+        Duration jitWarmup,
         int maxKeys,
-        long bytes,
+        long maxBytes,
         List<Integer> keyCounts,
-        List<Integer> percents,
-        List<Duration> steps,
-        Duration detection) {
+        List<Integer> loadPercentages,
+        List<Duration> overloadPhases,
+        Duration failureDetectionTime) {
 
     static final ExperimentSize FULL =
             new ExperimentSize(
@@ -69,19 +69,36 @@ record ExperimentSize(
                     List.of(Duration.ofMillis(200), Duration.ofMillis(300), Duration.ofMillis(200)),
                     Duration.ofMillis(500));
 
-    ExperimentSize withRuns(int other) {
+    ExperimentSize withRuns(int newRuns) {
         return new ExperimentSize(
-                other, warmup, measured, heat, maxKeys, bytes, keyCounts, percents, steps,
-                detection);
+                newRuns,
+                warmup,
+                runDuration,
+                jitWarmup,
+                maxKeys,
+                maxBytes,
+                keyCounts,
+                loadPercentages,
+                overloadPhases,
+                failureDetectionTime);
     }
 
-    ExperimentSize withKeyCounts(List<Integer> other) {
+    ExperimentSize withKeyCounts(List<Integer> newKeyCounts) {
         return new ExperimentSize(
-                runs, warmup, measured, heat, maxKeys, bytes, other, percents, steps, detection);
+                runs,
+                warmup,
+                runDuration,
+                jitWarmup,
+                maxKeys,
+                maxBytes,
+                newKeyCounts,
+                loadPercentages,
+                overloadPhases,
+                failureDetectionTime);
     }
 
     /** Keys of a bucket whose values have that length. */
-    int keys(int valueBytes) {
-        return Math.clamp(bytes / Math.max(1, valueBytes), 1, maxKeys);
+    int keyCountFor(int valueBytes) {
+        return Math.clamp(maxBytes / Math.max(1, valueBytes), 1, maxKeys);
     }
 }

@@ -21,10 +21,10 @@ final class KeyCountExperiment {
     private static final int LOADING_CLIENTS = 256;
 
     /** Of the store. */
-    private static final int CACHED_PART = 4;
+    private static final int STORE_TO_CACHE_RATIO = 4;
 
     /** What each node may still grow by under the limit, outside its heap. */
-    private static final long ROOM_BYTES = 64L << 20;
+    private static final long HEADROOM_BYTES = 64L << 20;
 
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -32,43 +32,43 @@ final class KeyCountExperiment {
      * All of the heap from the start, so that what a node holds is settled before the rest is
      * limited: one that grows beyond the limit is killed.
      */
-    private static final List<String> WHOLE_HEAP =
+    private static final List<String> PRETOUCHED_HEAP =
             List.of("env", "COTERIE_JAVA_OPTS=-Xms1g -Xmx1g -XX:+AlwaysPreTouch");
 
-    private final Testbed ground;
+    private final Testbed testbed;
     private final int nodes;
     private final boolean isStrong;
-    private final List<String> remarks = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
 
-    KeyCountExperiment(Testbed ground, int nodes, boolean isStrong) {
-        this.ground = ground;
+    KeyCountExperiment(Testbed testbed, int nodes, boolean isStrong) {
+        this.testbed = testbed;
         this.nodes = nodes;
         this.isStrong = isStrong;
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        List<Integer> counts = ground.scale().keyCounts();
-        try (MemoryLimit limit = limit();
-                ProcessCluster few = start(null);
-                ProcessCluster many = start(limit)) {
-            List<Testbed.Case> cases = new ArrayList<>(loaded(few, counts.getFirst()));
-            List<Testbed.Case> ofMany = loaded(many, counts.getLast());
-            cases.addAll(ofMany);
-            readIntoPageCache(many, limit);
-            ground.heat(cases.getFirst());
-            ground.heat(ofMany.getFirst());
-            ground.heat(cases);
-            readIntoPageCache(many, limit);
-            List<VariantSummary> rows = new ArrayList<>(ground.rows(cases));
+        List<Integer> counts = testbed.size().keyCounts();
+        try (MemoryLimit limit = tryCreateLimit();
+                ProcessCluster smallCluster = start(null);
+                ProcessCluster largeCluster = start(limit)) {
+            List<Testbed.Case> cases = new ArrayList<>(loadKeys(smallCluster, counts.getFirst()));
+            List<Testbed.Case> largeCases = loadKeys(largeCluster, counts.getLast());
+            cases.addAll(largeCases);
+            readIntoPageCache(largeCluster, limit);
+            testbed.warmUp(cases.getFirst());
+            testbed.warmUp(largeCases.getFirst());
+            testbed.warmUp(cases);
+            readIntoPageCache(largeCluster, limit);
+            List<VariantSummary> rows = new ArrayList<>(testbed.measureInterleaved(cases));
             if (limit != null) {
-                rows.addAll(limited(limit, many, ofMany));
+                rows.addAll(measureWithSmallCache(limit, largeCluster, largeCases));
             }
             return new ExperimentResult(
                     "keys",
                     format(
                             "%,d and %,d keys of %d B, uniform",
                             counts.getFirst(), counts.getLast(), VALUE_BYTES),
-                    remarks,
+                    notes,
                     rows);
         }
     }
@@ -79,7 +79,7 @@ final class KeyCountExperiment {
      */
     private static void readIntoPageCache(ProcessCluster cluster, @Nullable MemoryLimit limit)
             throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(limit == null ? List.of() : limit.joining());
+        List<String> command = new ArrayList<>(limit == null ? List.of() : limit.commandPrefix());
         command.addAll(List.of("sh", "-c", "cat n*/shard-*/data.mdb"));
         Process reader =
                 new ProcessBuilder(command)
@@ -91,28 +91,28 @@ final class KeyCountExperiment {
         }
     }
 
-    private @Nullable MemoryLimit limit() {
+    private @Nullable MemoryLimit tryCreateLimit() {
         try {
             return MemoryLimit.create();
         } catch (IOException e) {
-            remarks.add("no row with a small page cache, since no memory could be limited: " + e);
+            notes.add("no row with a small page cache, since no memory could be limited: " + e);
             return null;
         }
     }
 
     /** Loading need not wait for the disks: nothing is measured that a crash could undo. */
     private ProcessCluster start(@Nullable MemoryLimit limit) throws IOException {
-        List<String> launcher = new ArrayList<>(limit == null ? List.of() : limit.joining());
-        launcher.addAll(WHOLE_HEAP);
-        launcher.addAll(ground.launcher());
+        List<String> launcher = new ArrayList<>(limit == null ? List.of() : limit.commandPrefix());
+        launcher.addAll(PRETOUCHED_HEAP);
+        launcher.addAll(testbed.launcher());
         return new ProcessCluster(launcher)
                 .startServe(nodes, List.of("--storage.durability=async"));
     }
 
-    private List<Testbed.Case> loaded(ProcessCluster cluster, int keys)
+    private List<Testbed.Case> loadKeys(ProcessCluster cluster, int keys)
             throws IOException, InterruptedException {
-        String count = format("%,d keys", keys);
-        ground.progress().line("loading " + count);
+        String keyCountLabel = format("%,d keys", keys);
+        testbed.progress().println("loading " + keyCountLabel);
         Variant loading =
                 new Variant(
                         "loading",
@@ -120,62 +120,69 @@ final class KeyCountExperiment {
                         KeyDistribution.Name.uniform,
                         LOADING_CLIENTS,
                         0,
-                        Testbed.quorums(1, 1).strong(isStrong));
-        long begun = System.nanoTime();
+                        Testbed.quorums(1, 1).withStrong(isStrong));
+        long startNanos = System.nanoTime();
         Testbed.Case load =
-                ground.load(cluster.subject(), "keys", keys, VALUE_BYTES, loading).loaded();
-        double seconds = (System.nanoTime() - begun) / NANOS_PER_SECOND;
+                testbed.newCase(cluster.allNodes(), "keys", keys, VALUE_BYTES, loading).preload();
+        double seconds = (System.nanoTime() - startNanos) / NANOS_PER_SECOND;
         cluster.stop(ProcessCluster.STOP_TIMEOUT);
         cluster.startServe(nodes, List.of());
-        remarks.add(
+        notes.add(
                 format(
                         "%s: loaded in %.0f s%s, %,d MiB on all disks",
-                        count,
+                        keyCountLabel,
                         seconds,
                         isStrong ? "" : " (W=1, not synced)",
                         cluster.bytesOnDisk() >> 20));
-        Testbed.Case synced = load.at(cluster.subject());
+        Testbed.Case syncedCase = load.withServers(cluster.allNodes());
         return List.of(
-                synced.with(
-                        variant(count + (isStrong || nodes == 1 ? ", A" : ", A, R=2, W=2"), Mix.A)),
-                synced.with(variant(count + (isStrong || nodes == 1 ? ", C" : ", C, R=2"), Mix.C)));
+                syncedCase.with(
+                        variant(
+                                keyCountLabel + (isStrong || nodes == 1 ? ", A" : ", A, R=2, W=2"),
+                                Mix.A)),
+                syncedCase.with(
+                        variant(
+                                keyCountLabel + (isStrong || nodes == 1 ? ", C" : ", C, R=2"),
+                                Mix.C)));
     }
 
     private Variant variant(String name, Mix mix) {
-        Variant majority = ground.uniform(name, mix, nodes / 2 + 1, nodes / 2 + 1);
-        return majority.with(majority.quorums().strong(isStrong));
+        Variant majority = testbed.uniformClosedLoop(name, mix, nodes / 2 + 1, nodes / 2 + 1);
+        return majority.with(majority.quorums().withStrong(isStrong));
     }
 
-    private List<VariantSummary> limited(
+    private List<VariantSummary> measureWithSmallCache(
             MemoryLimit limit, ProcessCluster cluster, List<Testbed.Case> cases)
             throws IOException, InterruptedException {
-        long store = cluster.bytesOnDisk();
-        long held = limit.held();
-        long cached = limit.cached();
-        long cache = store / CACHED_PART;
-        limit.set(held + nodes * ROOM_BYTES + cache);
+        long storeBytes = cluster.bytesOnDisk();
+        long processBytes = limit.unreclaimableBytes();
+        long cachedBytes = limit.pageCacheBytes();
+        long targetCacheBytes = storeBytes / STORE_TO_CACHE_RATIO;
+        limit.set(processBytes + nodes * HEADROOM_BYTES + targetCacheBytes);
         try {
-            List<Testbed.Case> small = new ArrayList<>();
-            for (Testbed.Case one : cases) {
-                Variant free = one.trial().variant();
-                small.add(one.with(variant(free.name() + ", small cache", free.mix())));
+            List<Testbed.Case> smallCacheCases = new ArrayList<>();
+            for (Testbed.Case original : cases) {
+                Variant unlimited = original.trial().variant();
+                smallCacheCases.add(
+                        original.with(
+                                variant(unlimited.name() + ", small cache", unlimited.mix())));
             }
-            ground.heat(small.getFirst());
-            List<VariantSummary> rows = ground.rows(small);
-            remarks.add(
+            testbed.warmUp(smallCacheCases.getFirst());
+            List<VariantSummary> rows = testbed.measureInterleaved(smallCacheCases);
+            notes.add(
                     format(
                             "small cache: the nodes' memory limited to %,d MiB, of which their own was"
                                     + " %,d before; cached of files %,d MiB before and %,d in the end",
-                            (held + nodes * ROOM_BYTES + cache) >> 20,
-                            held >> 20,
-                            cached >> 20,
-                            limit.cached() >> 20));
+                            (processBytes + nodes * HEADROOM_BYTES + targetCacheBytes) >> 20,
+                            processBytes >> 20,
+                            cachedBytes >> 20,
+                            limit.pageCacheBytes() >> 20));
             return rows;
         } catch (IllegalStateException | IOException e) {
-            remarks.add("small cache: not measured: " + e.getMessage());
+            notes.add("small cache: not measured: " + e.getMessage());
             return List.of();
         } finally {
-            limit.lift();
+            limit.removeLimit();
         }
     }
 }

@@ -51,8 +51,8 @@ final class LoopbackCopy {
             for (Path path : files.filter(file -> file.endsWith("data.mdb")).toList()) {
                 try (FileChannel file = FileChannel.open(path)) {
                     long size = file.size();
-                    for (long at = 0; at < size; ) {
-                        at += file.transferTo(at, size - at, socket);
+                    for (long offset = 0; offset < size; ) {
+                        offset += file.transferTo(offset, size - offset, socket);
                     }
                     bytes += size;
                 }

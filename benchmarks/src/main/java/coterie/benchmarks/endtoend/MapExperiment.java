@@ -19,62 +19,69 @@ final class MapExperiment {
     private static final int COUNTERS = 10_000;
     private static final int SETS = 64;
 
-    private final Testbed ground;
+    private final Testbed testbed;
 
-    MapExperiment(Testbed ground) {
-        this.ground = ground;
+    MapExperiment(Testbed testbed) {
+        this.testbed = testbed;
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        try (ProcessCluster cluster = ground.startNodes()) {
-            cluster.setBucket("plain", "{\"conflict\":\"last-write-wins\"}");
-            SystemUnderTest nodes = cluster.subject();
-            int keys = Math.min(COUNTERS, ground.scale().keys(Testbed.VALUE_BYTES));
-            Testbed.Case plain = load(nodes, "plain", "plain writes", keys, VALUE_BYTES);
+        try (ProcessCluster cluster = testbed.startNodes()) {
+            cluster.setBucketProperties("plain", "{\"conflict\":\"last-write-wins\"}");
+            SystemUnderTest nodes = cluster.allNodes();
+            int keys = Math.min(COUNTERS, testbed.size().keyCountFor(Testbed.VALUE_BYTES));
+            Testbed.Case plain = preloadedCase(nodes, "plain", "plain writes", keys, VALUE_BYTES);
             Testbed.Case counters =
-                    load(updating(nodes, INCREMENT), "counters", "increments", keys, VALUE_BYTES);
+                    preloadedCase(
+                            withMapUpdate(nodes, INCREMENT),
+                            "counters",
+                            "increments",
+                            keys,
+                            VALUE_BYTES);
             List<Testbed.Case> cases =
                     new ArrayList<>(
                             List.of(
                                     plain,
                                     counters,
-                                    counters.closed(
+                                    counters.closedLoop(
                                             "increments of one counter",
                                             KeyDistribution.Name.single,
                                             Testbed.CLIENTS)));
             for (int size : List.of(10, 1_000, 10_000)) {
-                String all = addition(size);
+                String addAllElements = addElementsJson(size);
                 cases.add(
-                        load(
-                                        updating(nodes, all),
+                        preloadedCase(
+                                        withMapUpdate(nodes, addAllElements),
                                         "sets" + size,
                                         "adds to a set of " + size,
                                         SETS,
-                                        all.length())
-                                .at(updating(nodes, addition(1))));
+                                        addAllElements.length())
+                                .withServers(withMapUpdate(nodes, addElementsJson(1))));
             }
-            ground.heat(cases);
+            testbed.warmUp(cases);
             return new ExperimentResult(
                     "maps",
                     "Updates of maps: W=2, uniform",
                     List.of(
                             "plain writes use last-write-wins, and have as many bytes as an increment"),
-                    ground.rows(cases));
+                    testbed.measureInterleaved(cases));
         }
     }
 
-    private Testbed.Case load(
+    private Testbed.Case preloadedCase(
             SystemUnderTest nodes, String bucket, String name, int keys, int bytes)
             throws IOException, InterruptedException {
-        return ground.load(nodes, bucket, keys, bytes, ground.uniform(name, Mix.W, 2, 2)).loaded();
+        return testbed.newCase(
+                        nodes, bucket, keys, bytes, testbed.uniformClosedLoop(name, Mix.W, 2, 2))
+                .preload();
     }
 
-    private static SystemUnderTest updating(SystemUnderTest nodes, String json) {
+    private static SystemUnderTest withMapUpdate(SystemUnderTest nodes, String json) {
         return new SystemUnderTest(
-                nodes.endpoints(), nodes.routing(), nodes.processes(), WireProtocol.updating(json));
+                nodes.endpoints(), nodes.routing(), nodes.cpuTime(), WireProtocol.mapUpdates(json));
     }
 
-    private static String addition(int elements) {
+    private static String addElementsJson(int elements) {
         return IntStream.range(0, elements)
                 .mapToObj(i -> "\"" + i + "\"")
                 .collect(Collectors.joining(",", "{\"add\":{\"s\":[", "]}}"));

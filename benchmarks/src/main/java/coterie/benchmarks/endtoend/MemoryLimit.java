@@ -15,17 +15,17 @@ final class MemoryLimit implements AutoCloseable {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
     /** Version 1 has a tree for each resource, version 2 one for all, in which this file is. */
-    private static final Path UNIFIED = ROOT.resolve("cgroup.controllers");
+    private static final Path CGROUP_V2_MARKER = ROOT.resolve("cgroup.controllers");
 
-    private static final int ATTEMPTS = 50;
+    private static final int MAX_DELETE_ATTEMPTS = 50;
     private static final long PAUSE_MILLIS = 100;
 
     private final Path group;
-    private final boolean unified;
+    private final boolean isCgroupV2;
 
-    private MemoryLimit(Path group, boolean unified) {
+    private MemoryLimit(Path group, boolean isCgroupV2) {
         this.group = group;
-        this.unified = unified;
+        this.isCgroupV2 = isCgroupV2;
     }
 
     /**
@@ -34,11 +34,12 @@ final class MemoryLimit implements AutoCloseable {
      * @throws IOException saying why, where the system does not let this program
      */
     static MemoryLimit create() throws IOException {
-        boolean unified = Files.exists(UNIFIED);
-        Path parent = (unified ? ROOT : ROOT.resolve("memory")).resolve(own(unified));
+        boolean isCgroupV2 = Files.exists(CGROUP_V2_MARKER);
+        Path parent =
+                (isCgroupV2 ? ROOT : ROOT.resolve("memory")).resolve(currentGroup(isCgroupV2));
         Path group = parent.resolve("coterie-bench-" + ProcessHandle.current().pid());
         Files.createDirectory(group);
-        MemoryLimit limit = new MemoryLimit(group, unified);
+        MemoryLimit limit = new MemoryLimit(group, isCgroupV2);
         if (!Files.isWritable(limit.limitFile())) {
             limit.close();
             throw new IOException("no memory limit can be set in " + parent);
@@ -47,10 +48,10 @@ final class MemoryLimit implements AutoCloseable {
     }
 
     /** The group of this program, as a path below the root of its tree. */
-    private static Path own(boolean unified) throws IOException {
+    private static Path currentGroup(boolean isCgroupV2) throws IOException {
         for (String line : Files.readAllLines(Path.of("/proc/self/cgroup"))) {
             String[] parts = line.split(":", 3);
-            if (unified ? parts[1].isEmpty() : List.of(parts[1].split(",")).contains("memory")) {
+            if (isCgroupV2 ? parts[1].isEmpty() : List.of(parts[1].split(",")).contains("memory")) {
                 return Path.of(parts[2].substring(1));
             }
         }
@@ -58,11 +59,11 @@ final class MemoryLimit implements AutoCloseable {
     }
 
     private Path limitFile() {
-        return group.resolve(unified ? "memory.max" : "memory.limit_in_bytes");
+        return group.resolve(isCgroupV2 ? "memory.max" : "memory.limit_in_bytes");
     }
 
     /** A command that joins the group and becomes the command that follows it. */
-    List<String> joining() {
+    List<String> commandPrefix() {
         String join = "echo $$ >" + group.resolve("cgroup.procs") + " && exec \"$@\"";
         return List.of("sh", "-c", join, "sh");
     }
@@ -77,18 +78,20 @@ final class MemoryLimit implements AutoCloseable {
     }
 
     /** Lifts the limit. */
-    void lift() throws IOException {
-        Files.writeString(limitFile(), unified ? "max" : "-1");
+    void removeLimit() throws IOException {
+        Files.writeString(limitFile(), isCgroupV2 ? "max" : "-1");
     }
 
     /** What cannot be dropped: memory of the processes themselves, in bytes. */
-    long held() throws IOException {
-        return unified ? stat("anon") + stat("shmem") : stat("total_rss") + stat("total_shmem");
+    long unreclaimableBytes() throws IOException {
+        return isCgroupV2 ? stat("anon") + stat("shmem") : stat("total_rss") + stat("total_shmem");
     }
 
     /** Pages of files that are cached for the processes, in bytes. */
-    long cached() throws IOException {
-        return unified ? stat("file") - stat("shmem") : stat("total_cache") - stat("total_shmem");
+    long pageCacheBytes() throws IOException {
+        return isCgroupV2
+                ? stat("file") - stat("shmem")
+                : stat("total_cache") - stat("total_shmem");
     }
 
     private long stat(String name) throws IOException {
@@ -108,7 +111,7 @@ final class MemoryLimit implements AutoCloseable {
                 Files.deleteIfExists(group);
                 return;
             } catch (IOException e) {
-                if (attempt == ATTEMPTS) {
+                if (attempt == MAX_DELETE_ATTEMPTS) {
                     throw e;
                 }
                 pause();

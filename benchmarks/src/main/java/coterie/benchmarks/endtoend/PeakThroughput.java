@@ -18,42 +18,45 @@ import java.util.List;
  * @param rows the results for each number of clients that was tried
  */
 record PeakThroughput(List<VariantSummary> rows) {
-    private static final int[] CLIENTS = {64, 256};
+    private static final int[] CLIENT_COUNTS = {64, 256};
 
     /**
      * Loads the keys, warms the cluster up, and finds its peak.
      *
      * @return that and the load, for which rates are then chosen
      */
-    static Loaded of(Testbed ground, ProcessCluster cluster)
+    static Calibration calibrate(Testbed testbed, ProcessCluster cluster)
             throws IOException, InterruptedException {
-        Testbed.Case load = loaded(ground, cluster);
-        return new Loaded(of(ground, load, load.trial().variant().distribution()), load);
+        Testbed.Case load = preloadAndWarmUp(testbed, cluster);
+        return new Calibration(measure(testbed, load, load.trial().variant().distribution()), load);
     }
 
     /** Finds the peak of a load whose keys are drawn in another way. */
-    static PeakThroughput of(Testbed ground, Testbed.Case load, KeyDistribution.Name distribution)
+    static PeakThroughput measure(
+            Testbed testbed, Testbed.Case load, KeyDistribution.Name distribution)
             throws IOException, InterruptedException {
         List<Testbed.Case> cases = new ArrayList<>();
-        for (int clients : CLIENTS) {
-            cases.add(load.closed("closed loop, " + clients + " clients", distribution, clients));
+        for (int clients : CLIENT_COUNTS) {
+            cases.add(
+                    load.closedLoop("closed loop, " + clients + " clients", distribution, clients));
         }
-        return new PeakThroughput(ground.rows(cases));
+        return new PeakThroughput(testbed.measureInterleaved(cases));
     }
 
     /** The same keys and warming up, in a cluster whose peak is not asked for. */
-    static Testbed.Case loaded(Testbed ground, ProcessCluster cluster)
+    static Testbed.Case preloadAndWarmUp(Testbed testbed, ProcessCluster cluster)
             throws IOException, InterruptedException {
-        int keys = ground.scale().keys(Testbed.VALUE_BYTES);
-        Variant mixed = ground.closed("A, R=2, W=2", Mix.A, 2, 2);
+        int keys = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
+        Variant mixed = testbed.closedLoop("A, R=2, W=2", Mix.A, 2, 2);
         Testbed.Case load =
-                ground.load(cluster.subject(), "rates", keys, Testbed.VALUE_BYTES, mixed).loaded();
-        ground.heat(load);
+                testbed.newCase(cluster.allNodes(), "rates", keys, Testbed.VALUE_BYTES, mixed)
+                        .preload();
+        testbed.warmUp(load);
         return load;
     }
 
     /** A peak and the load for which it was measured. */
-    record Loaded(PeakThroughput peak, Testbed.Case load) {}
+    record Calibration(PeakThroughput peak, Testbed.Case load) {}
 
     /** Successes per second. */
     double perSecond() {
@@ -68,7 +71,7 @@ record PeakThroughput(List<VariantSummary> rows) {
     }
 
     /** For a remark. */
-    String told() {
+    String description() {
         return format("peak: %,.0f requests/s, of a %s", perSecond(), best().name());
     }
 }

@@ -23,29 +23,29 @@ final class RateCurveExperiment {
     private static final double PERCENT = 100;
     private static final double[] PERCENTILES = {50, 99, 99.9};
 
-    private final Testbed ground;
+    private final Testbed testbed;
 
-    RateCurveExperiment(Testbed ground) {
-        this.ground = ground;
+    RateCurveExperiment(Testbed testbed) {
+        this.testbed = testbed;
     }
 
-    ExperimentResult measure(PeakThroughput.Loaded loaded)
+    ExperimentResult measure(PeakThroughput.Calibration calibration)
             throws IOException, InterruptedException {
-        PeakThroughput peak = loaded.peak();
+        PeakThroughput peak = calibration.peak();
         List<Testbed.Case> cases = new ArrayList<>();
-        for (int percent : ground.scale().percents()) {
+        for (int percent : testbed.size().loadPercentages()) {
             String name = percent + " % of the peak";
-            cases.add(loaded.load().atRate(name, peak.perSecond() * percent / PERCENT));
+            cases.add(calibration.load().atRate(name, peak.perSecond() * percent / PERCENT));
         }
         List<VariantSummary> rows = new ArrayList<>(peak.rows());
-        List<VariantSummary> curve = ground.rows(cases);
+        List<VariantSummary> curve = testbed.measureInterleaved(cases);
         rows.addAll(curve);
         return new ExperimentResult(
                 "curve",
                 "Latency against rate: A, R=2, W=2, 1 KiB",
                 List.of(
-                        peak.told(),
-                        Testbed.RATE_CLIENTS
+                        peak.description(),
+                        Testbed.FIXED_RATE_CLIENTS
                                 + " clients; what was due when none of them was free is sent late, or"
                                 + " fails where that is not in time"),
                 rows,
@@ -59,8 +59,9 @@ final class RateCurveExperiment {
                     curve.stream()
                             .map(row ->
                                     new Point(
-                                            row.offered(),
-                                            row.millis(OperationStats::latencies, percent)))
+                                            row.offeredRate(),
+                                            row.percentileMillis(
+                                                    OperationStats::latencies, percent)))
                             .toList();
             series.add(
                     new Series("p" + format(percent % 1 == 0 ? "%.0f" : "%.1f", percent), points));

@@ -19,87 +19,92 @@ import java.util.List;
 final class RecoveryExperiment {
 
     /** The node that is killed. Clients use the nodes before it. */
-    private static final int VICTIM = Testbed.NODES - 1;
+    private static final int KILLED_NODE = Testbed.NODES - 1;
 
     private static final String BUCKET = "recovery";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
-    private final Testbed ground;
+    private final Testbed testbed;
     private final int keys;
     private final Duration period;
 
-    RecoveryExperiment(Testbed ground) {
-        this.ground = ground;
+    RecoveryExperiment(Testbed testbed) {
+        this.testbed = testbed;
         // Hints for one key merge, so few keys would make a long absence look short.
-        this.keys = 5 * ground.scale().keys(Testbed.VALUE_BYTES);
-        this.period = ground.scale().measured().multipliedBy(5);
+        this.keys = 5 * testbed.size().keyCountFor(Testbed.VALUE_BYTES);
+        this.period = testbed.size().runDuration().multipliedBy(5);
     }
 
     /** At half of the peak load, a node is down for five minutes and then receives its hints. */
-    ExperimentResult absence() throws IOException, InterruptedException {
-        try (ProcessCluster cluster = ground.startNodes();
-                AdminProbe survivors = new AdminProbe(cluster.firstOf(VICTIM).endpoints())) {
-            Testbed.Case load = loaded(cluster);
-            ground.heat(load);
-            VariantSummary peak = ground.sustained(load, period);
+    ExperimentResult measureOutage() throws IOException, InterruptedException {
+        try (ProcessCluster cluster = testbed.startNodes();
+                AdminProbe survivorProbe =
+                        new AdminProbe(cluster.firstNodes(KILLED_NODE).endpoints())) {
+            Testbed.Case load = preload(cluster);
+            testbed.warmUp(load);
+            VariantSummary peak = testbed.measureSustained(load, period);
             double rate = peak.perSecond() / 2;
-            VariantSummary quiet = ground.sustained(load.atRate("half of the peak", rate), period);
+            VariantSummary healthy =
+                    testbed.measureSustained(load.atRate("half of the peak", rate), period);
 
-            cluster.kill(VICTIM);
-            Duration away = period.multipliedBy(15);
-            VariantSummary down =
-                    ground.sustained(
-                            load.at(cluster.firstOf(VICTIM)).atRate("one node down", rate), away);
-            long hints = survivors.hints();
+            cluster.kill(KILLED_NODE);
+            Duration downtime = period.multipliedBy(15);
+            VariantSummary duringOutage =
+                    testbed.measureSustained(
+                            load.withServers(cluster.firstNodes(KILLED_NODE))
+                                    .atRate("one node down", rate),
+                            downtime);
+            long hints = survivorProbe.pendingHintCount();
 
             long start = System.nanoTime();
-            cluster.relaunch(VICTIM);
-            Testbed.Case after = load.at(cluster.firstOf(VICTIM)).atRate("catching up", rate);
-            VariantSummary catchingUp = after.row();
+            cluster.restartWithoutWaiting(KILLED_NODE);
+            Testbed.Case catchUpLoad =
+                    load.withServers(cluster.firstNodes(KILLED_NODE)).atRate("catching up", rate);
+            VariantSummary catchingUp = catchUpLoad.newSummary();
             await(() -> {
-                ground.sustained(after, period).results().forEach(catchingUp::add);
-                return survivors.hints() == 0;
+                testbed.measureSustained(catchUpLoad, period).results().forEach(catchingUp::add);
+                return survivorProbe.pendingHintCount() == 0;
             });
             String result =
                     format(
                             "after %d s of absence, %,d hints were delivered within %.0f s",
-                            away.toSeconds(), hints, secondsSince(start));
+                            downtime.toSeconds(), hints, secondsSince(start));
             return new ExperimentResult(
                     "absence",
                     title("A node is absent"),
                     List.of(result),
-                    List.of(peak, quiet, down, catchingUp));
+                    List.of(peak, healthy, duringOutage, catchingUp));
         }
     }
 
     /** A node is killed after saturating load, and later loses its disk while no clients run. */
-    ExperimentResult crashAndRefill() throws IOException, InterruptedException {
-        try (ProcessCluster cluster = ground.startNodes();
-                AdminProbe probe = new AdminProbe(cluster.subject().endpoints())) {
-            VariantSummary peak = ground.sustained(loaded(cluster), period);
+    ExperimentResult measureCrashAndRefill() throws IOException, InterruptedException {
+        try (ProcessCluster cluster = testbed.startNodes();
+                AdminProbe probe = new AdminProbe(cluster.allNodes().endpoints())) {
+            VariantSummary peak = testbed.measureSustained(preload(cluster), period);
             long loadedMib = mibPerNode(cluster);
             List<String> results = new ArrayList<>();
 
-            cluster.kill(VICTIM);
+            cluster.kill(KILLED_NODE);
             long start = System.nanoTime();
-            cluster.restart(VICTIM);
-            double ready = secondsSince(start);
-            await(() -> probe.rebuildingTrees(VICTIM) == 0);
+            cluster.restart(KILLED_NODE);
+            double readySeconds = secondsSince(start);
+            await(() -> probe.rebuildingTreeCount(KILLED_NODE) == 0);
             results.add(
                     format(
                             "crash: ready after %.1f s, Merkle trees usable after %.1f s",
-                            ready, secondsSince(start)));
+                            readySeconds, secondsSince(start)));
 
-            Runs<Double> refills = new Runs<>();
-            Runs<Double> copies = new Runs<>();
-            for (int run = 1; run <= ground.scale().runs(); run++) {
-                ground.progress().begins("refill and file copy", run, ground.scale().runs());
-                refills.add(refillSeconds(cluster, probe));
-                copies.add(copySeconds(cluster));
+            Runs<Double> refillTimes = new Runs<>();
+            Runs<Double> copyTimes = new Runs<>();
+            for (int run = 1; run <= testbed.size().runs(); run++) {
+                testbed.progress().announceRun("refill and file copy", run, testbed.size().runs());
+                refillTimes.add(refillSeconds(cluster, probe));
+                copyTimes.add(copySeconds(cluster));
             }
-            results.add(summary("start and refill", refills));
-            results.add(summary("file copy", copies));
+            results.add(summary("start and refill", refillTimes));
+            results.add(summary("file copy", copyTimes));
 
             results.add(
                     format(
@@ -110,25 +115,25 @@ final class RecoveryExperiment {
         }
     }
 
-    private Testbed.Case loaded(ProcessCluster cluster) throws IOException, InterruptedException {
-        cluster.setBucket(BUCKET, "{\"conflict\":\"last-write-wins\"}");
-        return ground.load(
-                        cluster.firstOf(VICTIM),
+    private Testbed.Case preload(ProcessCluster cluster) throws IOException, InterruptedException {
+        cluster.setBucketProperties(BUCKET, "{\"conflict\":\"last-write-wins\"}");
+        return testbed.newCase(
+                        cluster.firstNodes(KILLED_NODE),
                         BUCKET,
                         keys,
                         Testbed.VALUE_BYTES,
-                        ground.uniform("the peak", Mix.A, 2, 2))
-                .loaded();
+                        testbed.uniformClosedLoop("the peak", Mix.A, 2, 2))
+                .preload();
     }
 
     private static double refillSeconds(ProcessCluster cluster, AdminProbe probe)
             throws IOException, InterruptedException {
-        cluster.kill(VICTIM);
-        TempDirectory.delete(cluster.directory(VICTIM));
+        cluster.kill(KILLED_NODE);
+        TempDirectory.delete(cluster.directory(KILLED_NODE));
         // The refill begins before the node reports that it is ready.
         long start = System.nanoTime();
-        cluster.restart(VICTIM);
-        await(() -> !probe.isRefilling(VICTIM));
+        cluster.restart(KILLED_NODE);
+        await(() -> !probe.isRefilling(KILLED_NODE));
         return secondsSince(start);
     }
 
@@ -144,9 +149,9 @@ final class RecoveryExperiment {
 
     /** A failure is a result, because an older build under test lacks the command. */
     private String compact(ProcessCluster cluster) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(ground.launcher());
+        List<String> command = new ArrayList<>(testbed.launcher());
         command.addAll(
-                List.of("compact", "--url=http://" + cluster.subject().endpoints().getFirst()));
+                List.of("compact", "--url=http://" + cluster.allNodes().endpoints().getFirst()));
         Process process =
                 new ProcessBuilder(command)
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -189,7 +194,7 @@ final class RecoveryExperiment {
                 100 * seconds.spread(Double::doubleValue));
     }
 
-    private String title(String subject) {
-        return format("%s: %,d keys of 1 KiB, 50%% reads, uniform", subject, keys);
+    private String title(String scenario) {
+        return format("%s: %,d keys of 1 KiB, 50%% reads, uniform", scenario, keys);
     }
 }

@@ -2,10 +2,10 @@ package coterie.benchmarks.endtoend;
 
 import static coterie.benchmarks.harness.Formats.format;
 
+import coterie.benchmarks.load.ConsistencySettings;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.OperationStats;
-import coterie.benchmarks.load.Quorums;
 import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
@@ -21,58 +21,62 @@ final class StoreComparison {
     /** The bucket in which the last write wins, as it does in the other stores. */
     static final String BUCKET = "last";
 
-    private static final String COTERIE = "Coterie";
-    private static final String STRONG = "Coterie, strong keys";
-    private static final double TAIL_SHARE = .6;
+    private static final String COTERIE_LABEL = "Coterie";
+    private static final String STRONG_LABEL = "Coterie, strong keys";
+    private static final double TAIL_LATENCY_LOAD_FACTOR = .6;
 
-    private final Testbed ground;
-    private final Testbed.Case coterie;
-    private final Testbed.Case siblings;
-    private final List<Testbed.Case> stores = new ArrayList<>();
+    private final Testbed testbed;
+    private final Testbed.Case coterieCase;
+    private final Testbed.Case siblingsCase;
+    private final List<Testbed.Case> storeCases = new ArrayList<>();
 
     /** Loads the keys into each store, and warms it up. */
-    StoreComparison(Testbed ground, SystemUnderTest own, Map<String, SystemUnderTest> peers)
+    StoreComparison(
+            Testbed testbed, SystemUnderTest coterieNodes, Map<String, SystemUnderTest> otherStores)
             throws IOException, InterruptedException {
-        this.ground = ground;
-        coterie = load(COTERIE, own, BUCKET).loaded();
-        siblings = load("Coterie, siblings kept", own, "siblings").loaded();
-        stores.add(coterie);
-        for (Map.Entry<String, SystemUnderTest> peer : peers.entrySet()) {
-            stores.add(load(peer.getKey(), peer.getValue(), BUCKET).loaded());
+        this.testbed = testbed;
+        coterieCase = newCase(COTERIE_LABEL, coterieNodes, BUCKET).preload();
+        siblingsCase = newCase("Coterie, siblings kept", coterieNodes, "siblings").preload();
+        storeCases.add(coterieCase);
+        for (Map.Entry<String, SystemUnderTest> otherStore : otherStores.entrySet()) {
+            storeCases.add(newCase(otherStore.getKey(), otherStore.getValue(), BUCKET).preload());
         }
-        for (Testbed.Case store : stores) {
-            ground.heat(store);
+        for (Testbed.Case store : storeCases) {
+            testbed.warmUp(store);
         }
     }
 
-    private Testbed.Case load(String name, SystemUnderTest subject, String bucket) {
-        return ground.load(
-                subject,
+    private Testbed.Case newCase(String name, SystemUnderTest servers, String bucket) {
+        return testbed.newCase(
+                servers,
                 bucket,
-                ground.scale().keys(Testbed.VALUE_BYTES),
+                testbed.size().keyCountFor(Testbed.VALUE_BYTES),
                 Testbed.VALUE_BYTES,
-                strict(name, Mix.A, 2));
+                strictVariant(name, Mix.A, 2));
     }
 
-    private Variant strict(String name, Mix mix, int r) {
-        Variant sloppy = ground.closed(name, mix, r, 2);
-        return sloppy.with(sloppy.quorums().with(Quorums.Setting.quorum, "strict"));
+    private Variant strictVariant(String name, Mix mix, int r) {
+        Variant sloppy = testbed.closedLoop(name, mix, r, 2);
+        return sloppy.with(sloppy.quorums().with(ConsistencySettings.Setting.quorum, "strict"));
     }
 
-    private List<Testbed.Case> under(Mix mix, List<Testbed.Case> cases) {
-        return cases.stream().map(one -> one.with(strict(one.name(), mix, 2))).toList();
+    private List<Testbed.Case> withMix(Mix mix, List<Testbed.Case> cases) {
+        return cases.stream()
+                .map(loadCase -> loadCase.with(strictVariant(loadCase.name(), mix, 2)))
+                .toList();
     }
 
     /** Coterie and the other stores. */
-    List<ExperimentResult> beside() throws IOException, InterruptedException {
-        ExperimentResult writes = compared("writes", "Only writes", under(Mix.W, stores));
-        List<Testbed.Case> withDefaults = new ArrayList<>(stores);
-        withDefaults.add(1, siblings.with(ground.closed("Coterie, default settings", Mix.A, 2, 2)));
-        ExperimentResult mixed = compared("mixed", "50% reads", withDefaults);
-        ExperimentResult reads = compared("reads", "Only reads", under(Mix.C, stores));
+    List<ExperimentResult> compareWithOtherStores() throws IOException, InterruptedException {
+        ExperimentResult writes = compare("writes", "Only writes", withMix(Mix.W, storeCases));
+        List<Testbed.Case> withDefaults = new ArrayList<>(storeCases);
+        withDefaults.add(
+                1, siblingsCase.with(testbed.closedLoop("Coterie, default settings", Mix.A, 2, 2)));
+        ExperimentResult mixed = compare("mixed", "50% reads", withDefaults);
+        ExperimentResult reads = compare("reads", "Only reads", withMix(Mix.C, storeCases));
         List<ExperimentResult> sections = new ArrayList<>(List.of(mixed, writes, reads));
-        sections.addAll(strongKeys());
-        sections.add(batches());
+        sections.addAll(compareStrongKeys());
+        sections.add(measureBatches());
         return sections;
     }
 
@@ -80,29 +84,30 @@ final class StoreComparison {
      * Coterie by itself. The other stores are to have ended, since what they flush and compact
      * would be in its tail and among its disk's bytes.
      */
-    List<ExperimentResult> alone(SystemUnderTest bare) throws IOException, InterruptedException {
-        ExperimentResult tail = tail();
-        ExperimentResult single =
-                compared(
+    List<ExperimentResult> measureCoterieAlone(SystemUnderTest bareServer)
+            throws IOException, InterruptedException {
+        ExperimentResult tail = measureTailLatency();
+        ExperimentResult singleReplicaReads =
+                compare(
                         "bare",
                         "Reads at R = 1, and a Vert.x server that returns a constant",
                         List.of(
-                                coterie.with(strict(COTERIE, Mix.C, 1)),
-                                load("bare", bare, BUCKET)
-                                        .with(strict("the bare server", Mix.C, 1))));
+                                coterieCase.with(strictVariant(COTERIE_LABEL, Mix.C, 1)),
+                                newCase("bare", bareServer, BUCKET)
+                                        .with(strictVariant("the bare server", Mix.C, 1))));
         ExperimentResult merging =
-                compared(
+                compare(
                         "merging",
                         "Each read followed by a write that merges its siblings",
-                        under(Mix.M, List.of(siblings, coterie)));
-        return List.of(single, merging, tail, disk());
+                        withMix(Mix.M, List.of(siblingsCase, coterieCase)));
+        return List.of(singleReplicaReads, merging, tail, measureWriteAmplification());
     }
 
-    private ExperimentResult batches() throws IOException, InterruptedException {
+    private ExperimentResult measureBatches() throws IOException, InterruptedException {
         Testbed.Case batches =
-                BatchExperiment.batched(ground, coterie, BUCKET)
-                        .closed("Coterie, batches", ground.distribution(), Testbed.NODES);
-        ground.heat(batches);
+                BatchExperiment.batched(testbed, coterieCase, BUCKET)
+                        .closedLoop("Coterie, batches", testbed.distribution(), Testbed.NODES);
+        testbed.warmUp(batches);
         return new ExperimentResult(
                 "batches",
                 "50% reads in batches, from one client for each node",
@@ -110,41 +115,42 @@ final class StoreComparison {
                         "a batch counts as one request, and has "
                                 + BatchExperiment.KEYS_PER_BATCH
                                 + " keys"),
-                ground.rows(List.of(batches, coterie)));
+                testbed.measureInterleaved(List.of(batches, coterieCase)));
     }
 
     /** Of the other stores only etcd is linearizable. */
-    private List<ExperimentResult> strongKeys() throws IOException, InterruptedException {
-        Testbed.Case strong = load(STRONG, coterie.trial().subject(), BUCKET);
-        strong = strong.with(strong(Mix.A)).loaded();
-        ground.heat(strong);
-        List<Testbed.Case> etcd = stores.stream().filter(one -> one.name().equals("etcd")).toList();
+    private List<ExperimentResult> compareStrongKeys() throws IOException, InterruptedException {
+        Testbed.Case strong = newCase(STRONG_LABEL, coterieCase.trial().servers(), BUCKET);
+        strong = strong.with(strongVariant(Mix.A)).preload();
+        testbed.warmUp(strong);
+        List<Testbed.Case> etcd =
+                storeCases.stream().filter(loadCase -> loadCase.name().equals("etcd")).toList();
         List<ExperimentResult> sections = new ArrayList<>();
         for (Mix mix : List.of(Mix.W, Mix.C)) {
-            List<Testbed.Case> cases = new ArrayList<>(List.of(strong.with(strong(mix))));
-            cases.addAll(under(mix, etcd));
-            cases.addAll(under(mix, List.of(coterie)));
+            List<Testbed.Case> cases = new ArrayList<>(List.of(strong.with(strongVariant(mix))));
+            cases.addAll(withMix(mix, etcd));
+            cases.addAll(withMix(mix, List.of(coterieCase)));
             String kind = mix == Mix.W ? "writes" : "reads";
-            sections.add(compared("strong-" + kind, "Linearizable " + kind, cases));
+            sections.add(compare("strong-" + kind, "Linearizable " + kind, cases));
         }
         return sections;
     }
 
-    private Variant strong(Mix mix) {
-        Variant usual = strict(STRONG, mix, 2);
-        return usual.with(usual.quorums().strong(true));
+    private Variant strongVariant(Mix mix) {
+        Variant ordinary = strictVariant(STRONG_LABEL, mix, 2);
+        return ordinary.with(ordinary.quorums().withStrong(true));
     }
 
     /**
      * The first case over each other one. A first turn is not counted: it has the compilers see the
      * load.
      */
-    private ExperimentResult compared(String name, String title, List<Testbed.Case> cases)
+    private ExperimentResult compare(String name, String title, List<Testbed.Case> cases)
             throws IOException, InterruptedException {
-        for (Testbed.Case one : cases) {
-            RunResult _ = one.measure(0);
+        for (Testbed.Case loadCase : cases) {
+            RunResult _ = loadCase.measure(0);
         }
-        List<VariantSummary> rows = ground.rows(cases);
+        List<VariantSummary> rows = testbed.measureInterleaved(cases);
         VariantSummary first = rows.getFirst();
         List<String> ratios =
                 rows.stream()
@@ -157,37 +163,43 @@ final class StoreComparison {
         return new ExperimentResult(name, title, ratios, rows);
     }
 
-    private ExperimentResult tail() throws IOException, InterruptedException {
-        Duration heat = ground.scale().heat();
-        RunResult _ = coterie.measure(0);
-        VariantSummary peak = ground.sustained(coterie.with(strict("the peak", Mix.A, 2)), heat);
-        Testbed.Case slower = coterie.atRate(COTERIE, TAIL_SHARE * peak.perSecond());
-        VariantSummary row = ground.sustained(slower, heat.multipliedBy(2));
+    private ExperimentResult measureTailLatency() throws IOException, InterruptedException {
+        Duration duration = testbed.size().jitWarmup();
+        RunResult _ = coterieCase.measure(0);
+        VariantSummary peak =
+                testbed.measureSustained(
+                        coterieCase.with(strictVariant("the peak", Mix.A, 2)), duration);
+        Testbed.Case belowPeak =
+                coterieCase.atRate(COTERIE_LABEL, TAIL_LATENCY_LOAD_FACTOR * peak.perSecond());
+        VariantSummary row = testbed.measureSustained(belowPeak, duration.multipliedBy(2));
         String ratio =
                 format(
                         "p99 of all requests: %.1f times their median",
-                        row.millis(OperationStats::latencies, 99).value()
-                                / row.millis(OperationStats::latencies, 50).value());
+                        row.percentileMillis(OperationStats::latencies, 99).value()
+                                / row.percentileMillis(OperationStats::latencies, 50).value());
         return new ExperimentResult(
                 "tail", "50% reads at 60% of peak throughput", List.of(ratio), List.of(row, peak));
     }
 
-    private ExperimentResult disk() throws IOException, InterruptedException {
+    private ExperimentResult measureWriteAmplification() throws IOException, InterruptedException {
         List<String> ratios = new ArrayList<>();
         List<VariantSummary> rows = new ArrayList<>();
-        Duration length = ground.scale().heat().multipliedBy(2);
+        Duration duration = testbed.size().jitWarmup().multipliedBy(2);
         // The first two long batches make the commit log grow, and a new segment is written twice.
-        VariantSummary _ = ground.sustained(coterie.with(strict(COTERIE, Mix.W, 2)), length);
-        for (KeyDistribution.Name keys :
+        VariantSummary _ =
+                testbed.measureSustained(
+                        coterieCase.with(strictVariant(COTERIE_LABEL, Mix.W, 2)), duration);
+        for (KeyDistribution.Name distribution :
                 List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
             Testbed.Case load =
-                    coterie.with(strict(COTERIE, Mix.W, 2))
-                            .closed(keys + " keys", keys, Testbed.CLIENTS);
+                    coterieCase
+                            .with(strictVariant(COTERIE_LABEL, Mix.W, 2))
+                            .closedLoop(distribution + " keys", distribution, Testbed.CLIENTS);
             RunResult _ = load.measure(0);
-            double before = DiskWrites.bytes();
-            VariantSummary row = ground.sustained(load, length);
-            double writes = row.median(run -> run.tally().succeeded());
-            double ratio = (DiskWrites.bytes() - before) / writes / Testbed.VALUE_BYTES;
+            double before = DiskWrites.bytesSinceBoot();
+            VariantSummary row = testbed.measureSustained(load, duration);
+            double writes = row.median(run -> run.stats().succeeded());
+            double ratio = (DiskWrites.bytesSinceBoot() - before) / writes / Testbed.VALUE_BYTES;
             ratios.add(
                     Double.isNaN(ratio)
                             ? "the system does not tell"

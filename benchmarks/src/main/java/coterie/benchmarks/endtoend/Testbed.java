@@ -1,13 +1,13 @@
 package coterie.benchmarks.endtoend;
 
 import coterie.benchmarks.harness.ProgressPrinter;
-import coterie.benchmarks.load.Contexts;
+import coterie.benchmarks.load.ClientContexts;
+import coterie.benchmarks.load.ConsistencySettings;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.LoadBenchmark;
 import coterie.benchmarks.load.LoadPlan;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.load.Quorums;
 import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
@@ -26,7 +26,7 @@ import java.util.List;
  */
 record Testbed(
         List<String> launcher,
-        ExperimentSize scale,
+        ExperimentSize size,
         KeyDistribution.Name distribution,
         long seed,
         ProgressPrinter progress) {
@@ -40,13 +40,13 @@ record Testbed(
      * Clients of a fixed rate: enough that none is waited for while the cluster keeps up, and few
      * enough that a generator on the same cores bears them.
      */
-    static final int RATE_CLIENTS = 512;
+    static final int FIXED_RATE_CLIENTS = 512;
 
     /** Coterie's default. */
     private static final int PARTITIONS = 64;
 
     static final int CLIENTS = 64;
-    private static final int CONTEXTS = 4096;
+    private static final int CONTEXTS_PER_CLIENT = 4096;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** A load on a cluster, with the keys that it uses. */
@@ -56,7 +56,7 @@ record Testbed(
         }
 
         /** An empty row for the runs of this case. */
-        VariantSummary row() {
+        VariantSummary newSummary() {
             return new VariantSummary(name(), trial.variant().rate());
         }
 
@@ -65,15 +65,15 @@ record Testbed(
         }
 
         /** The same keys under another load. */
-        Case with(Variant other) {
+        Case with(Variant variant) {
             return new Case(
-                    bench, new LoadBenchmark.Trial(other, trial.subject(), trial.contexts()));
+                    bench, new LoadBenchmark.Trial(variant, trial.servers(), trial.contexts()));
         }
 
         /** The same mix and quorums, with other clients and another key distribution. */
-        Case closed(String name, KeyDistribution.Name keys, int clients) {
+        Case closedLoop(String name, KeyDistribution.Name distribution, int clients) {
             Variant base = trial.variant();
-            return with(new Variant(name, base.mix(), keys, clients, 0, base.quorums()));
+            return with(new Variant(name, base.mix(), distribution, clients, 0, base.quorums()));
         }
 
         /** The same load at a fixed rate. */
@@ -84,20 +84,20 @@ record Testbed(
                             name,
                             base.mix(),
                             base.distribution(),
-                            RATE_CLIENTS,
+                            FIXED_RATE_CLIENTS,
                             perSecond,
                             base.quorums()));
         }
 
         /** The same load, on other nodes of the cluster. */
-        Case at(SystemUnderTest other) {
+        Case withServers(SystemUnderTest servers) {
             return new Case(
-                    bench, new LoadBenchmark.Trial(trial.variant(), other, trial.contexts()));
+                    bench, new LoadBenchmark.Trial(trial.variant(), servers, trial.contexts()));
         }
 
         /** Gives each key its first value. */
-        Case loaded() throws IOException, InterruptedException {
-            if (!bench.loadFresh(trial, PARTITIONS)) {
+        Case preload() throws IOException, InterruptedException {
+            if (!bench.preloadEmptyBucket(trial, PARTITIONS)) {
                 throw new IOException("some keys could not be loaded");
             }
             return this;
@@ -109,12 +109,13 @@ record Testbed(
     }
 
     /** A load on keys that nobody has written. */
-    Case load(SystemUnderTest subject, String bucket, int keys, int valueBytes, Variant variant) {
-        return load(subject, bucket, keys, valueBytes, variant, true);
+    Case newCase(
+            SystemUnderTest servers, String bucket, int keys, int valueBytes, Variant variant) {
+        return newCase(servers, bucket, keys, valueBytes, variant, true);
     }
 
-    Case load(
-            SystemUnderTest subject,
+    Case newCase(
+            SystemUnderTest servers,
             String bucket,
             int keys,
             int valueBytes,
@@ -123,7 +124,9 @@ record Testbed(
         LoadBenchmark bench =
                 new LoadBenchmark(plan(bucket, keys, valueBytes, sharesContexts), progress);
         return new Case(
-                bench, new LoadBenchmark.Trial(variant, subject, new Contexts(keys, CONTEXTS)));
+                bench,
+                new LoadBenchmark.Trial(
+                        variant, servers, new ClientContexts(keys, CONTEXTS_PER_CLIENT)));
     }
 
     private LoadPlan plan(String bucket, int keys, int valueBytes, boolean sharesContexts) {
@@ -131,40 +134,40 @@ record Testbed(
                 bucket,
                 keys,
                 valueBytes,
-                scale.warmup(),
-                scale.measured(),
-                scale.runs(),
+                size.warmup(),
+                size.runDuration(),
+                size.runs(),
                 TIMEOUT,
                 1,
                 sharesContexts,
-                CONTEXTS,
+                CONTEXTS_PER_CLIENT,
                 seed);
     }
 
     /** A closed loop at the given quorums. */
-    Variant closed(String name, Mix mix, int r, int w) {
+    Variant closedLoop(String name, Mix mix, int r, int w) {
         return new Variant(name, mix, distribution, CLIENTS, 0, quorums(r, w));
     }
 
     /** The same on keys that are all as popular. */
-    Variant uniform(String name, Mix mix, int r, int w) {
+    Variant uniformClosedLoop(String name, Mix mix, int r, int w) {
         return new Variant(name, mix, KeyDistribution.Name.uniform, CLIENTS, 0, quorums(r, w));
     }
 
-    static Quorums quorums(int r, int w) {
-        return Quorums.DEFAULTS
-                .with(Quorums.Setting.r, Integer.toString(r))
-                .with(Quorums.Setting.w, Integer.toString(w));
+    static ConsistencySettings quorums(int r, int w) {
+        return ConsistencySettings.DEFAULTS
+                .with(ConsistencySettings.Setting.r, Integer.toString(r))
+                .with(ConsistencySettings.Setting.w, Integer.toString(w));
     }
 
     /** Lets a cluster, and the generator, work for a while. */
-    void heat(Case load) throws InterruptedException {
-        heat(List.of(load));
+    void warmUp(Case load) throws InterruptedException {
+        warmUp(List.of(load));
     }
 
-    void heat(List<Case> loads) throws InterruptedException {
-        long end = System.nanoTime() + scale.heat().toNanos();
-        progress.line("warming up");
+    void warmUp(List<Case> loads) throws InterruptedException {
+        long end = System.nanoTime() + size.jitWarmup().toNanos();
+        progress.println("warming up");
         do {
             for (Case load : loads) {
                 RunResult _ = load.measure(0);
@@ -177,22 +180,24 @@ record Testbed(
      *
      * @throws IOException if a node has ended meanwhile
      */
-    List<VariantSummary> rows(List<Case> cases) throws IOException, InterruptedException {
-        List<VariantSummary> rows = cases.stream().map(Case::row).toList();
-        for (int run = 1; run <= scale.runs(); run++) {
+    List<VariantSummary> measureInterleaved(List<Case> cases)
+            throws IOException, InterruptedException {
+        List<VariantSummary> rows = cases.stream().map(Case::newSummary).toList();
+        for (int run = 1; run <= size.runs(); run++) {
             for (int i = 0; i < cases.size(); i++) {
                 rows.get(i).add(cases.get(i).measure(run));
-                checkNodes(cases.get(i));
+                requireNodesAlive(cases.get(i));
             }
         }
         return rows;
     }
 
     /** Measures one run without a pause, which can be long enough to include flushes to LMDB. */
-    VariantSummary sustained(Case load, Duration length) throws IOException, InterruptedException {
-        VariantSummary row = load.row();
-        row.add(load.bench().lasting(Duration.ZERO, length).measure(load.trial(), 1));
-        checkNodes(load);
+    VariantSummary measureSustained(Case load, Duration duration)
+            throws IOException, InterruptedException {
+        VariantSummary row = load.newSummary();
+        row.add(load.bench().withDurations(Duration.ZERO, duration).measure(load.trial(), 1));
+        requireNodesAlive(load);
         return row;
     }
 
@@ -201,8 +206,8 @@ record Testbed(
      *
      * @throws IOException if a node has ended meanwhile: the figures would be of the others
      */
-    void checkNodes(Case load) throws IOException {
-        if (load.trial().subject().processes().used().isEmpty()) {
+    void requireNodesAlive(Case load) throws IOException {
+        if (load.trial().servers().cpuTime().totalCpuTime().isEmpty()) {
             throw new IOException(
                     "a node has ended while '%s' was measured; an hs_err_pid*.log here may say why"
                             .formatted(load.name()));

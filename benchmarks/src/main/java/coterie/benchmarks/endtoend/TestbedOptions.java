@@ -41,13 +41,13 @@ final class TestbedOptions {
 
     @Mixin private final LauncherOption launcher = new LauncherOption();
 
-    ExperimentSize scale() {
-        ExperimentSize scale =
+    ExperimentSize experimentSize() {
+        ExperimentSize size =
                 isTiny ? ExperimentSize.TINY : isShort ? ExperimentSize.SHORT : ExperimentSize.FULL;
-        return runs == null ? scale : scale.withRuns(runs);
+        return runs == null ? size : size.withRuns(runs);
     }
 
-    Testbed ground(ExperimentSize scale, ProgressPrinter progress) {
-        return new Testbed(launcher.words(), scale, distribution, seed, progress);
+    Testbed createTestbed(ExperimentSize size, ProgressPrinter progress) {
+        return new Testbed(launcher.command(), size, distribution, seed, progress);
     }
 }

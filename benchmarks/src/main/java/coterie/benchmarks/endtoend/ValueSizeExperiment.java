@@ -10,56 +10,59 @@ import java.util.List;
 
 /** Measures the cost of a request by value size and request mix. */
 final class ValueSizeExperiment {
-    private static final int[] VALUE_BYTES = {100, 1 << 10, 16 << 10, 256 << 10};
+    private static final int[] VALUE_SIZES = {100, 1 << 10, 16 << 10, 256 << 10};
 
-    private final Testbed ground;
+    private final Testbed testbed;
 
-    ValueSizeExperiment(Testbed ground) {
-        this.ground = ground;
+    ValueSizeExperiment(Testbed testbed) {
+        this.testbed = testbed;
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        try (ProcessCluster cluster = ground.startNodes()) {
+        try (ProcessCluster cluster = testbed.startNodes()) {
             List<Testbed.Case> cases = new ArrayList<>();
-            for (int bytes : VALUE_BYTES) {
+            for (int bytes : VALUE_SIZES) {
                 cases.addAll(cases(cluster, bytes));
             }
-            for (Testbed.Case one : cases) {
-                if (one.name().startsWith(size(Testbed.VALUE_BYTES) + ", A")) {
-                    ground.heat(one);
+            for (Testbed.Case loadCase : cases) {
+                if (loadCase.name().startsWith(formatSize(Testbed.VALUE_BYTES) + ", A")) {
+                    testbed.warmUp(loadCase);
                 }
             }
-            String keys =
+            String note =
                     format(
                             "keys: at most %,d for each length, and %d MiB of values",
-                            ground.scale().maxKeys(), ground.scale().bytes() >> 20);
+                            testbed.size().maxKeys(), testbed.size().maxBytes() >> 20);
             return new ExperimentResult(
-                    "sizes", "Values of 100 B to 256 KiB", List.of(keys), ground.rows(cases));
+                    "sizes",
+                    "Values of 100 B to 256 KiB",
+                    List.of(note),
+                    testbed.measureInterleaved(cases));
         }
     }
 
     private List<Testbed.Case> cases(ProcessCluster cluster, int bytes)
             throws IOException, InterruptedException {
-        String size = size(bytes);
-        ground.progress().line("values of " + size);
+        String size = formatSize(bytes);
+        testbed.progress().println("values of " + size);
         Testbed.Case mixed =
-                ground.load(
-                                cluster.subject(),
+                testbed.newCase(
+                                cluster.allNodes(),
                                 "size-" + bytes,
-                                ground.scale().keys(bytes),
+                                testbed.size().keyCountFor(bytes),
                                 bytes,
-                                ground.closed(size + ", A, R=2, W=2", Mix.A, 2, 2))
-                        .loaded();
+                                testbed.closedLoop(size + ", A, R=2, W=2", Mix.A, 2, 2))
+                        .preload();
         return List.of(
                 mixed,
-                mixed.with(ground.closed(size + ", B, R=2, W=2", Mix.B, 2, 2)),
-                mixed.with(ground.closed(size + ", C, R=2", Mix.C, 2, 2)),
-                mixed.with(ground.closed(size + ", C, R=1", Mix.C, 1, 2)),
+                mixed.with(testbed.closedLoop(size + ", B, R=2, W=2", Mix.B, 2, 2)),
+                mixed.with(testbed.closedLoop(size + ", C, R=2", Mix.C, 2, 2)),
+                mixed.with(testbed.closedLoop(size + ", C, R=1", Mix.C, 1, 2)),
                 // Nobody reads: popular keys would gather siblings that no write covers.
-                mixed.with(ground.uniform(size + ", W, W=2, uniform", Mix.W, 2, 2)));
+                mixed.with(testbed.uniformClosedLoop(size + ", W, W=2, uniform", Mix.W, 2, 2)));
     }
 
-    static String size(int bytes) {
+    static String formatSize(int bytes) {
         return bytes < 1 << 10 ? bytes + " B" : format("%d KiB", bytes >> 10);
     }
 }

@@ -14,26 +14,28 @@ final class WarmUpExperiment {
     private static final List<String> PERIODS =
             List.of("first period", "second period", "third period", "fourth period");
 
-    private final Testbed ground;
+    private final Testbed testbed;
 
-    WarmUpExperiment(Testbed ground) {
-        this.ground = ground;
+    WarmUpExperiment(Testbed testbed) {
+        this.testbed = testbed;
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        Duration period = ground.scale().heat().multipliedBy(3).dividedBy(4);
-        try (ProcessCluster cluster = ground.startNodes()) {
+        Duration period = testbed.size().jitWarmup().multipliedBy(3).dividedBy(4);
+        try (ProcessCluster cluster = testbed.startNodes()) {
             // Only writes, because loading keys for reads would already warm the nodes up.
             Testbed.Case load =
-                    ground.load(
-                            cluster.subject(),
+                    testbed.newCase(
+                            cluster.allNodes(),
                             "warm-up",
-                            ground.scale().keys(Testbed.VALUE_BYTES),
+                            testbed.size().keyCountFor(Testbed.VALUE_BYTES),
                             Testbed.VALUE_BYTES,
-                            ground.uniform("writes", Mix.W, 2, 2));
+                            testbed.uniformClosedLoop("writes", Mix.W, 2, 2));
             List<VariantSummary> rows = new ArrayList<>();
             for (String name : PERIODS) {
-                rows.add(ground.sustained(load.with(ground.uniform(name, Mix.W, 2, 2)), period));
+                rows.add(
+                        testbed.measureSustained(
+                                load.with(testbed.uniformClosedLoop(name, Mix.W, 2, 2)), period));
             }
             return new ExperimentResult(
                     "warmup",

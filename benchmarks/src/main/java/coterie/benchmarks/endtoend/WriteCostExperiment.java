@@ -13,36 +13,37 @@ import java.util.List;
  */
 final class WriteCostExperiment {
 
-    private final Testbed ground;
+    private final Testbed testbed;
 
-    WriteCostExperiment(Testbed ground) {
-        this.ground = ground;
+    WriteCostExperiment(Testbed testbed) {
+        this.testbed = testbed;
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        try (ProcessCluster cluster = ground.startNodes()) {
-            cluster.setBucket("last-write-wins", "{\"conflict\":\"last-write-wins\"}");
-            cluster.setBucket("feed", "{\"conflict\":\"last-write-wins\",\"changes\":\"1h\"}");
-            int keys = ground.scale().keys(Testbed.VALUE_BYTES);
+        try (ProcessCluster cluster = testbed.startNodes()) {
+            cluster.setBucketProperties("last-write-wins", "{\"conflict\":\"last-write-wins\"}");
+            cluster.setBucketProperties(
+                    "feed", "{\"conflict\":\"last-write-wins\",\"changes\":\"1h\"}");
+            int keys = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
             List<Testbed.Case> cases = new ArrayList<>();
             for (String bucket : List.of("last-write-wins", "siblings", "feed")) {
-                Variant writes = ground.closed(bucket, Mix.W, 2, 2);
+                Variant writes = testbed.closedLoop(bucket, Mix.W, 2, 2);
                 cases.add(
-                        ground.load(
-                                        cluster.subject(),
+                        testbed.newCase(
+                                        cluster.allNodes(),
                                         bucket,
                                         keys,
                                         Testbed.VALUE_BYTES,
                                         writes,
                                         false)
-                                .loaded());
+                                .preload());
             }
-            ground.heat(cases);
+            testbed.warmUp(cases);
             return new ExperimentResult(
                     "writes",
                     "Only writes: W=2, 1 KiB",
                     List.of("the bucket with a change feed uses last-write-wins"),
-                    ground.rows(cases));
+                    testbed.measureInterleaved(cases));
         }
     }
 }

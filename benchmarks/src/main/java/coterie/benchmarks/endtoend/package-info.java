@@ -3,7 +3,7 @@
  * {@code serve} processes observe: by value size, by key count, up to saturation, under overload,
  * and with a dead node.
  *
- * <p>In reading order: {@link coterie.benchmarks.endtoend.OutsideCommand} parses the options. The
+ * <p>In reading order: {@link coterie.benchmarks.endtoend.EndToEndCommand} parses the options. The
  * experiments are {@link coterie.benchmarks.endtoend.ValueSizeExperiment}, {@link
  * coterie.benchmarks.endtoend.KeyCountExperiment}, {@link
  * coterie.benchmarks.endtoend.RateCurveExperiment}, {@link
@@ -11,7 +11,7 @@
  * coterie.benchmarks.endtoend.DeadNodeExperiment}, and {@link
  * coterie.benchmarks.endtoend.ExperimentSize} sets their size. Their results are {@link
  * coterie.benchmarks.endtoend.ExperimentResult}s, which {@link
- * coterie.benchmarks.endtoend.OutsideTable} prints.
+ * coterie.benchmarks.endtoend.ExperimentReport} prints.
  *
  * <p>This package must not depend on the internals of the load generator or of a node.
  */

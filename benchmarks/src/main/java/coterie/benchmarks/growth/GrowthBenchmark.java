@@ -22,7 +22,7 @@ final class GrowthBenchmark {
     /** Nodes that have just been started compile what they do, which takes half of their time. */
     private static final int FIRST_WARMUP_FACTOR = 20;
 
-    private final Extent extent;
+    private final RunSettings settings;
     private final List<String> launcher;
     private final ProgressPrinter progress;
 
@@ -32,9 +32,9 @@ final class GrowthBenchmark {
      * @param runs for each point and request type
      * @param clients for each three nodes, each with one request in flight
      * @param warmup before each run
-     * @param measured how long each run is measured
+     * @param duration how long each run is measured
      */
-    record Extent(int runs, int clients, Duration warmup, Duration measured) {}
+    record RunSettings(int runs, int clients, Duration warmup, Duration duration) {}
 
     /**
      * One request type, measured at one point.
@@ -44,8 +44,8 @@ final class GrowthBenchmark {
      */
     record Case(GrowthPoint point, GrowthRequest request) {}
 
-    GrowthBenchmark(Extent extent, List<String> launcher, ProgressPrinter progress) {
-        this.extent = extent;
+    GrowthBenchmark(RunSettings settings, List<String> launcher, ProgressPrinter progress) {
+        this.settings = settings;
         this.launcher = launcher;
         this.progress = progress;
     }
@@ -53,35 +53,38 @@ final class GrowthBenchmark {
     /** Measures all points of an axis; they come in the order given. */
     Map<Case, Runs<RunResult>> measure(GrowthDimension axis, List<Integer> values)
             throws IOException, InterruptedException {
-        List<GrowthPoint> points = values.stream().map(axis::at).toList();
-        List<LoadedCluster> standing = new ArrayList<>();
-        Map<GrowthPoint, LoadedCluster> nodesOf = new LinkedHashMap<>();
+        List<GrowthPoint> points = values.stream().map(axis::pointAt).toList();
+        List<PreloadedCluster> runningClusters = new ArrayList<>();
+        Map<GrowthPoint, PreloadedCluster> clusterByPoint = new LinkedHashMap<>();
         try {
-            for (List<GrowthPoint> together : axis.apart() ? each(points) : List.of(points)) {
-                LoadedCluster nodes = new LoadedCluster(together.getFirst().nodes(), launcher);
-                standing.add(nodes);
-                nodes.load(together, progress);
-                together.forEach(point -> nodesOf.put(point, nodes));
+            for (List<GrowthPoint> group :
+                    axis.needsClusterPerPoint() ? singletonGroups(points) : List.of(points)) {
+                PreloadedCluster cluster = new PreloadedCluster(group.getFirst().nodes(), launcher);
+                runningClusters.add(cluster);
+                cluster.load(group, progress);
+                group.forEach(point -> clusterByPoint.put(point, cluster));
             }
-            return measure(axis, nodesOf);
+            return measure(axis, clusterByPoint);
         } finally {
-            standing.forEach(LoadedCluster::close);
+            runningClusters.forEach(PreloadedCluster::close);
         }
     }
 
-    private static List<List<GrowthPoint>> each(List<GrowthPoint> points) {
+    private static List<List<GrowthPoint>> singletonGroups(List<GrowthPoint> points) {
         return points.stream().map(List::of).toList();
     }
 
     private Map<Case, Runs<RunResult>> measure(
-            GrowthDimension axis, Map<GrowthPoint, LoadedCluster> nodesOf)
+            GrowthDimension axis, Map<GrowthPoint, PreloadedCluster> clusterByPoint)
             throws InterruptedException {
         Map<Case, Runs<RunResult>> runs = new LinkedHashMap<>();
-        for (int run = 1; run <= extent.runs(); run++) {
-            progress.line(format("%s: run %d of %d", axis.label(), run, extent.runs()));
+        for (int run = 1; run <= settings.runs(); run++) {
+            progress.println(format("%s: run %d of %d", axis.label(), run, settings.runs()));
             Duration warmup =
-                    run == 1 ? extent.warmup().multipliedBy(FIRST_WARMUP_FACTOR) : extent.warmup();
-            for (Map.Entry<GrowthPoint, LoadedCluster> entry : nodesOf.entrySet()) {
+                    run == 1
+                            ? settings.warmup().multipliedBy(FIRST_WARMUP_FACTOR)
+                            : settings.warmup();
+            for (Map.Entry<GrowthPoint, PreloadedCluster> entry : clusterByPoint.entrySet()) {
                 GrowthPoint point = entry.getKey();
                 for (GrowthRequest request : GrowthRequest.values()) {
                     RunResult result =
@@ -91,7 +94,7 @@ final class GrowthBenchmark {
                                             request,
                                             clients(point),
                                             warmup,
-                                            extent.measured());
+                                            settings.duration());
                     runs.computeIfAbsent(new Case(point, request), _ -> new Runs<>()).add(result);
                 }
             }
@@ -102,6 +105,7 @@ final class GrowthBenchmark {
     /** As many for each node, so that as much of a node's work is done together. */
     private int clients(GrowthPoint point) {
         return Math.ceilDiv(
-                extent.clients() * point.nodes().count(), GrowthPoint.Nodes.THREE.count());
+                settings.clients() * point.nodes().count(),
+                GrowthPoint.ClusterSize.THREE_NODES.count());
     }
 }

@@ -21,12 +21,12 @@ final class GrowthCharts {
             List<Series> series = new ArrayList<>();
             for (GrowthRequest request : GrowthRequest.values()) {
                 List<coterie.benchmarks.charts.Point> points = new ArrayList<>();
-                costs.forEach((one, cost) -> {
-                    if (one.point().axis() == axis && one.request() == request) {
+                costs.forEach((growthCase, cost) -> {
+                    if (growthCase.point().axis() == axis && growthCase.request() == request) {
                         points.add(
                                 new coterie.benchmarks.charts.Point(
-                                        one.point().value(),
-                                        cost.reading(RunResult::serverMicros)));
+                                        growthCase.point().value(),
+                                        cost.medianWithRange(RunResult::serverMicros)));
                     }
                 });
                 series.add(new Series(request.label(), points));

@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
         },
         footer = "coterie bench growth --only keys --short")
 public final class GrowthCommand extends BenchmarkCommand {
-    private static final double WARMUP_SHARE = 0.4;
+    private static final double WARMUP_FRACTION = 0.4;
 
     @Option(names = "--short", description = "Measure fewer points, for 0.5 s each.")
     private boolean isShort;
@@ -85,35 +85,36 @@ public final class GrowthCommand extends BenchmarkCommand {
     @Override
     protected int run() throws IOException, InterruptedException {
         ProgressPrinter progress = new ProgressPrinter(err());
-        GrowthBenchmark growth = new GrowthBenchmark(extent(), launcher.words(), progress);
+        GrowthBenchmark growth = new GrowthBenchmark(runSettings(), launcher.command(), progress);
         Map<GrowthBenchmark.Case, Runs<RunResult>> costs = new LinkedHashMap<>();
-        List<String> failed = new ArrayList<>();
+        List<String> failedAxes = new ArrayList<>();
         for (GrowthDimension axis : axes()) {
             try {
                 costs.putAll(
-                        growth.measure(axis, values.isEmpty() ? axis.values(isShort) : values));
+                        growth.measure(
+                                axis, values.isEmpty() ? axis.defaultValues(isShort) : values));
             } catch (IOException e) {
                 // The other axes are still measured, and the table says which are missing.
-                progress.line(axis.label() + ": the cluster failed: " + e.getMessage());
-                failed.add(axis.label());
+                progress.println(axis.label() + ": the cluster failed: " + e.getMessage());
+                failedAxes.add(axis.label());
             }
         }
         if (costs.isEmpty()) {
             return 1;
         }
-        GrowthTable table = new GrowthTable(costs, failed);
+        GrowthTable table = new GrowthTable(costs, failedAxes);
         tables.write("growth", table::markdown, table::csv, GrowthCharts.of(costs));
-        return failed.isEmpty() ? 0 : 1;
+        return failedAxes.isEmpty() ? 0 : 1;
     }
 
-    private GrowthBenchmark.Extent extent() {
-        Double given = seconds;
-        double measured = given == null ? (isShort ? 0.5 : 1.5) : given;
-        if (runs < 1 || clients < 1 || measured <= 0) {
+    private GrowthBenchmark.RunSettings runSettings() {
+        Double requestedSeconds = seconds;
+        double runSeconds = requestedSeconds == null ? (isShort ? 0.5 : 1.5) : requestedSeconds;
+        if (runs < 1 || clients < 1 || runSeconds <= 0) {
             throw new IllegalArgumentException("--runs, --clients and --seconds must be above 0");
         }
-        return new GrowthBenchmark.Extent(
-                runs, clients, duration(WARMUP_SHARE * measured), duration(measured));
+        return new GrowthBenchmark.RunSettings(
+                runs, clients, duration(WARMUP_FRACTION * runSeconds), duration(runSeconds));
     }
 
     private List<GrowthDimension> axes() {

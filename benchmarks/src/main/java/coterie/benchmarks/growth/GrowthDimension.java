@@ -1,7 +1,7 @@
 package coterie.benchmarks.growth;
 
-import coterie.benchmarks.growth.GrowthPoint.Contents;
-import coterie.benchmarks.growth.GrowthPoint.Nodes;
+import coterie.benchmarks.growth.GrowthPoint.BucketContents;
+import coterie.benchmarks.growth.GrowthPoint.ClusterSize;
 import java.util.List;
 import java.util.Locale;
 
@@ -10,20 +10,20 @@ enum GrowthDimension {
     /** Of 100 bytes each. */
     KEYS("keys", 100_000) {
         @Override
-        List<Integer> values(boolean isShort) {
+        List<Integer> defaultValues(boolean isShort) {
             return isShort
                     ? List.of(10_000, 100_000, 300_000)
                     : List.of(10_000, 100_000, 1_000_000, 10_000_000);
         }
 
         @Override
-        GrowthPoint at(int keys) {
-            return new GrowthPoint(this, keys, Nodes.THREE, Contents.of(keys));
+        GrowthPoint pointAt(int keys) {
+            return new GrowthPoint(this, keys, ClusterSize.THREE_NODES, BucketContents.of(keys));
         }
 
         // The depth of the trees on disk is that of everything that is in them.
         @Override
-        boolean apart() {
+        boolean needsClusterPerPoint() {
             return true;
         }
     },
@@ -31,54 +31,58 @@ enum GrowthDimension {
     /** Values of a key that are kept side by side, of 100 bytes each. */
     SIBLINGS("siblings", 1) {
         @Override
-        List<Integer> values(boolean isShort) {
+        List<Integer> defaultValues(boolean isShort) {
             return isShort ? List.of(1, 10, 100) : List.of(1, 2, 5, 10, 20, 50, 100);
         }
 
         @Override
-        GrowthPoint at(int siblings) {
+        GrowthPoint pointAt(int siblings) {
             return new GrowthPoint(
                     this,
                     siblings,
-                    Nodes.THREE,
-                    new Contents(Contents.FEW_KEYS, siblings, Contents.SMALL_BYTES));
+                    ClusterSize.THREE_NODES,
+                    new BucketContents(
+                            BucketContents.FEW_KEYS, siblings, BucketContents.SMALL_VALUE_BYTES));
         }
     },
 
     /** The length of a value. */
     BYTES("bytes", 100) {
         @Override
-        List<Integer> values(boolean isShort) {
+        List<Integer> defaultValues(boolean isShort) {
             return isShort
-                    ? List.of(100, 4 * KIBI, 64 * KIBI)
-                    : List.of(100, KIBI, 4 * KIBI, 16 * KIBI, 64 * KIBI, 256 * KIBI);
+                    ? List.of(100, 4 * KIB, 64 * KIB)
+                    : List.of(100, KIB, 4 * KIB, 16 * KIB, 64 * KIB, 256 * KIB);
         }
 
         @Override
-        GrowthPoint at(int bytes) {
+        GrowthPoint pointAt(int bytes) {
             return new GrowthPoint(
-                    this, bytes, Nodes.THREE, new Contents(Contents.FEW_KEYS, 1, bytes));
+                    this,
+                    bytes,
+                    ClusterSize.THREE_NODES,
+                    new BucketContents(BucketContents.FEW_KEYS, 1, bytes));
         }
     },
 
     /** Nodes in one process, the number of replicas staying at three. */
     NODES("nodes", 3) {
         @Override
-        List<Integer> values(boolean isShort) {
+        List<Integer> defaultValues(boolean isShort) {
             return isShort ? List.of(3, 9) : List.of(3, 5, 7, 9);
         }
 
         @Override
-        GrowthPoint at(int nodes) {
+        GrowthPoint pointAt(int nodes) {
             return new GrowthPoint(
                     this,
                     nodes,
-                    new Nodes(nodes, Nodes.THREE.partitions()),
-                    Contents.of(MANY_KEYS));
+                    new ClusterSize(nodes, ClusterSize.THREE_NODES.partitions()),
+                    BucketContents.of(MANY_KEYS));
         }
 
         @Override
-        boolean apart() {
+        boolean needsClusterPerPoint() {
             return true;
         }
     },
@@ -86,44 +90,44 @@ enum GrowthDimension {
     /** Into which the ring is cut. */
     PARTITIONS("partitions", 64) {
         @Override
-        List<Integer> values(boolean isShort) {
+        List<Integer> defaultValues(boolean isShort) {
             return isShort ? List.of(64, 4_096) : List.of(64, 256, 1_024, 4_096);
         }
 
         @Override
-        GrowthPoint at(int partitions) {
+        GrowthPoint pointAt(int partitions) {
             return new GrowthPoint(
                     this,
                     partitions,
-                    new Nodes(Nodes.THREE.count(), partitions),
-                    Contents.of(MANY_KEYS));
+                    new ClusterSize(ClusterSize.THREE_NODES.count(), partitions),
+                    BucketContents.of(MANY_KEYS));
         }
 
         @Override
-        boolean apart() {
+        boolean needsClusterPerPoint() {
             return true;
         }
     };
 
-    private static final int KIBI = 1024;
+    private static final int KIB = 1024;
     private static final int MANY_KEYS = 100_000;
 
     private final String unit;
-    private final int reference;
+    private final int baselineValue;
 
-    GrowthDimension(String unit, int reference) {
+    GrowthDimension(String unit, int baselineValue) {
         this.unit = unit;
-        this.reference = reference;
+        this.baselineValue = baselineValue;
     }
 
     /** Those that are measured where nobody chooses, from the least. */
-    abstract List<Integer> values(boolean isShort);
+    abstract List<Integer> defaultValues(boolean isShort);
 
     /** All that is measured where this has grown so far. */
-    abstract GrowthPoint at(int value);
+    abstract GrowthPoint pointAt(int value);
 
     /** Whether each point of it needs nodes of its own. */
-    boolean apart() {
+    boolean needsClusterPerPoint() {
         return false;
     }
 
@@ -133,8 +137,8 @@ enum GrowthDimension {
     }
 
     /** The value that others are compared with, where it is among those measured. */
-    int reference() {
-        return reference;
+    int baselineValue() {
+        return baselineValue;
     }
 
     /** The heading of its table. */

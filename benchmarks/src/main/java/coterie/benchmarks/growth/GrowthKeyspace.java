@@ -19,24 +19,24 @@ final class GrowthKeyspace {
     /**
      * So many keys are written at most, evenly chosen from all, so that their contexts can be kept.
      */
-    static final int MAX_WRITTEN = 100_000;
+    static final int MAX_WRITTEN_KEYS = 100_000;
 
     /** A page holds about ten small values, so hardly one of them is left out. */
-    private static final int WALK_STRIDE = 3;
+    private static final int SCAN_STRIDE = 3;
 
-    private final GrowthPoint.Contents contents;
+    private final GrowthPoint.BucketContents contents;
     private final int stride;
     private final @Nullable String[] contexts;
 
-    GrowthKeyspace(GrowthPoint.Contents contents) {
+    GrowthKeyspace(GrowthPoint.BucketContents contents) {
         this.contents = contents;
-        this.stride = Math.ceilDiv(contents.keys(), MAX_WRITTEN);
+        this.stride = Math.ceilDiv(contents.keys(), MAX_WRITTEN_KEYS);
         this.contexts = new @Nullable String[contents.keys() / stride];
     }
 
     /** Reads of any key, all equally often, without end. */
-    Workload reads(RandomGenerator random) {
-        return new Heedless() {
+    Workload readWorkload(RandomGenerator random) {
+        return new ResponseIgnoringWorkload() {
             @Override
             public ClientOperation next() {
                 return ClientOperation.read(random.nextInt(contents.keys()));
@@ -51,7 +51,7 @@ final class GrowthKeyspace {
      * @param clients how many there are
      * @throws IllegalArgumentException if there are fewer keys than clients
      */
-    Workload writes(int client, int clients, RandomGenerator random) {
+    Workload writeWorkload(int client, int clients, RandomGenerator random) {
         if (clients > contexts.length) {
             throw new IllegalArgumentException(
                     String.format(
@@ -60,33 +60,33 @@ final class GrowthKeyspace {
                             clients,
                             contexts.length));
         }
-        int own = Math.ceilDiv(contexts.length - client, clients);
-        return new Heedless() {
+        int ownKeyCount = Math.ceilDiv(contexts.length - client, clients);
+        return new ResponseIgnoringWorkload() {
             @Override
             public ClientOperation next() {
-                int written = client + clients * random.nextInt(own);
-                return ClientOperation.write(written * stride, contexts[written]);
+                int contextIndex = client + clients * random.nextInt(ownKeyCount);
+                return ClientOperation.write(contextIndex * stride, contexts[contextIndex]);
             }
 
             @Override
-            public void answered(ClientOperation operation, ServerResponse answer) {
-                remember(answer, operation.key());
+            public void onResponse(ClientOperation operation, ServerResponse response) {
+                storeContext(response, operation.key());
             }
         };
     }
 
-    private void remember(ServerResponse answer, int key) {
-        if (key % stride == 0 && key / stride < contexts.length && answer.context() != null) {
-            contexts[key / stride] = answer.context();
+    private void storeContext(ServerResponse response, int key) {
+        if (key % stride == 0 && key / stride < contexts.length && response.context() != null) {
+            contexts[key / stride] = response.context();
         }
     }
 
-    private abstract static class Heedless implements Workload {
+    private abstract static class ResponseIgnoringWorkload implements Workload {
         @Override
-        public void answered(ClientOperation operation, ServerResponse answer) {}
+        public void onResponse(ClientOperation operation, ServerResponse response) {}
 
         @Override
-        public void failed(ClientOperation operation) {}
+        public void onFailure(ClientOperation operation) {}
     }
 
     /**
@@ -95,19 +95,19 @@ final class GrowthKeyspace {
      *
      * @return what each client does; the clients share it
      */
-    Workload walk(PreloadOrder order) {
-        AtomicInteger nextPlace = new AtomicInteger();
-        return new Heedless() {
+    Workload cacheWarmingScan(PreloadOrder order) {
+        AtomicInteger nextPosition = new AtomicInteger();
+        return new ResponseIgnoringWorkload() {
             @Override
             public @Nullable ClientOperation next() {
-                int place = nextPlace.getAndAdd(WALK_STRIDE);
-                return place < order.keys() ? ClientOperation.read(order.at(place)) : null;
+                int position = nextPosition.getAndAdd(SCAN_STRIDE);
+                return position < order.keys() ? ClientOperation.read(order.keyAt(position)) : null;
             }
         };
     }
 
     /** Gives every key of an empty bucket its siblings; the clients share it. */
-    PreloadWorkload loading(PreloadOrder order) {
-        return PreloadWorkload.ofSiblings(order, contents.siblings(), this::remember);
+    PreloadWorkload preloadWorkload(PreloadOrder order) {
+        return PreloadWorkload.ofSiblings(order, contents.siblings(), this::storeContext);
     }
 }

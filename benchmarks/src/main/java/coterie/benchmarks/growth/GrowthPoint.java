@@ -11,7 +11,7 @@ import java.util.Locale;
  * @param nodes the cluster's size
  * @param contents the stored data
  */
-record GrowthPoint(GrowthDimension axis, int value, Nodes nodes, Contents contents) {
+record GrowthPoint(GrowthDimension axis, int value, ClusterSize nodes, BucketContents contents) {
     private static final int MAX_NODES = 16;
     private static final int MAX_SIBLINGS = 100;
     private static final int MAX_VALUE_BYTES = 1 << 20;
@@ -21,15 +21,15 @@ record GrowthPoint(GrowthDimension axis, int value, Nodes nodes, Contents conten
      *
      * @param partitions the number of partitions in its ring
      */
-    record Nodes(int count, int partitions) {
-        static final Nodes THREE = new Nodes(3, 64);
+    record ClusterSize(int count, int partitions) {
+        static final ClusterSize THREE_NODES = new ClusterSize(3, 64);
 
         /**
          * @throws IllegalArgumentException where there are fewer than replicas, or no such number
          *     of partitions
          */
-        Nodes {
-            between("nodes", 3, count, MAX_NODES);
+        ClusterSize {
+            requireRange("nodes", 3, count, MAX_NODES);
             Partitioner _ = new Partitioner(partitions);
         }
     }
@@ -40,35 +40,35 @@ record GrowthPoint(GrowthDimension axis, int value, Nodes nodes, Contents conten
      * @param siblings of each key
      * @param valueBytes length of each sibling
      */
-    record Contents(int keys, int siblings, int valueBytes) {
-        static final int SMALL_BYTES = 100;
+    record BucketContents(int keys, int siblings, int valueBytes) {
+        static final int SMALL_VALUE_BYTES = 100;
         static final int FEW_KEYS = 1_000;
 
         /**
          * @throws IllegalArgumentException where nodes would reject it, or it cannot be loaded
          */
-        Contents {
-            between("keys", 1, keys, PreloadOrder.MAX_KEYS);
-            between("siblings", 1, siblings, MAX_SIBLINGS);
-            between("bytes", 1, valueBytes, MAX_VALUE_BYTES);
+        BucketContents {
+            requireRange("keys", 1, keys, PreloadOrder.MAX_KEYS);
+            requireRange("siblings", 1, siblings, MAX_SIBLINGS);
+            requireRange("bytes", 1, valueBytes, MAX_VALUE_BYTES);
         }
 
         /** So many keys, each with one small value. */
-        static Contents of(int keys) {
-            return new Contents(keys, 1, SMALL_BYTES);
+        static BucketContents of(int keys) {
+            return new BucketContents(keys, 1, SMALL_VALUE_BYTES);
         }
     }
 
-    private static void between(String what, int least, int given, int most) {
-        if (given < least || given > most) {
+    private static void requireRange(String name, int min, int actual, int max) {
+        if (actual < min || actual > max) {
             throw new IllegalArgumentException(
                     String.format(
                             Locale.ROOT,
                             "%,d %s: %,d to %,d can be measured",
-                            given,
-                            what,
-                            least,
-                            most));
+                            actual,
+                            name,
+                            min,
+                            max));
         }
     }
 

@@ -1,20 +1,24 @@
 package coterie.benchmarks.growth;
 
 import coterie.benchmarks.load.ClientOperation;
-import coterie.benchmarks.load.Quorums;
+import coterie.benchmarks.load.ConsistencySettings;
 
 /** The request types that the growth benchmark measures, all with N = 3. */
 enum GrowthRequest {
-    READ_ONE("read, R = 1", ClientOperation.Kind.READ, Quorums.Setting.r, 1),
-    READ_QUORUM("read, R = 2", ClientOperation.Kind.READ, Quorums.Setting.r, 2),
-    WRITE_QUORUM("write, W = 2", ClientOperation.Kind.WRITE, Quorums.Setting.w, 2);
+    READ_ONE("read, R = 1", ClientOperation.Kind.READ, ConsistencySettings.Setting.r, 1),
+    READ_QUORUM("read, R = 2", ClientOperation.Kind.READ, ConsistencySettings.Setting.r, 2),
+    WRITE_QUORUM("write, W = 2", ClientOperation.Kind.WRITE, ConsistencySettings.Setting.w, 2);
 
     private final String label;
     private final ClientOperation.Kind kind;
-    private final Quorums.Setting setting;
+    private final ConsistencySettings.Setting setting;
     private final int required;
 
-    GrowthRequest(String label, ClientOperation.Kind kind, Quorums.Setting setting, int required) {
+    GrowthRequest(
+            String label,
+            ClientOperation.Kind kind,
+            ConsistencySettings.Setting setting,
+            int required) {
         this.label = label;
         this.kind = kind;
         this.setting = setting;
@@ -29,7 +33,7 @@ enum GrowthRequest {
         return kind;
     }
 
-    Quorums quorums() {
-        return Quorums.DEFAULTS.with(setting, Integer.toString(required));
+    ConsistencySettings quorums() {
+        return ConsistencySettings.DEFAULTS.with(setting, Integer.toString(required));
     }
 }

@@ -18,15 +18,15 @@ import java.util.function.Function;
 final class GrowthTable {
 
     private final Map<Case, Runs<RunResult>> costs;
-    private final List<String> failed;
+    private final List<String> failedAxes;
 
     /**
      * @param costs in the order in which they are to stand
-     * @param failed axes that could not be measured
+     * @param failedAxes axes that could not be measured
      */
-    GrowthTable(Map<Case, Runs<RunResult>> costs, List<String> failed) {
+    GrowthTable(Map<Case, Runs<RunResult>> costs, List<String> failedAxes) {
         this.costs = costs;
-        this.failed = failed;
+        this.failedAxes = failedAxes;
     }
 
     void markdown(PrintWriter out) {
@@ -41,8 +41,9 @@ final class GrowthTable {
                 markdown(axis, points, out);
             }
         }
-        if (!failed.isEmpty()) {
-            out.printf("%nNot measured, since a cluster failed: %s.%n", String.join(", ", failed));
+        if (!failedAxes.isEmpty()) {
+            out.printf(
+                    "%nNot measured, since a cluster failed: %s.%n", String.join(", ", failedAxes));
         }
         long failures = costs.values().stream().mapToLong(GrowthTable::failures).sum();
         if (failures > 0) {
@@ -53,9 +54,9 @@ final class GrowthTable {
 
     private void markdown(GrowthDimension axis, List<GrowthPoint> points, PrintWriter out) {
 
-        GrowthPoint reference =
+        GrowthPoint baselinePoint =
                 points.stream()
-                        .filter(point -> point.value() == axis.reference())
+                        .filter(point -> point.value() == axis.baselineValue())
                         .findFirst()
                         .orElse(points.getFirst());
         ResultTable<GrowthPoint> table =
@@ -66,75 +67,86 @@ final class GrowthTable {
                                 "%,.0f",
                                 point -> bytesRead(new Case(point, GrowthRequest.READ_QUORUM)));
         for (GrowthRequest request : GrowthRequest.values()) {
-            Function<GrowthPoint, Case> at = point -> new Case(point, request);
-            double base = micros(at.apply(reference));
-            table.column(request.label() + ": server µs", "%.1f", at.andThen(this::micros))
-                    .column("×", "%.2f", at.andThen(one -> micros(one) / base))
-                    .column("spread", at.andThen(this::spread))
-                    .column("p50, p99 ms", at.andThen(this::latencies))
-                    .column("per second", "%,.0f", at.andThen(this::perSecond));
+            Function<GrowthPoint, Case> caseAt = point -> new Case(point, request);
+            double baselineMicros = serverMicros(caseAt.apply(baselinePoint));
+            table.column(
+                            request.label() + ": server µs",
+                            "%.1f",
+                            caseAt.andThen(this::serverMicros))
+                    .column(
+                            "×",
+                            "%.2f",
+                            caseAt.andThen(growthCase -> serverMicros(growthCase) / baselineMicros))
+                    .column("spread", caseAt.andThen(this::spread))
+                    .column("p50, p99 ms", caseAt.andThen(this::latencies))
+                    .column("per second", "%,.0f", caseAt.andThen(this::perSecond));
         }
         out.printf("%n### %s%n%n", axis.title());
-        table.markdown(points, out);
+        table.printMarkdown(points, out);
     }
 
     /** Prints a line for each point and request. */
     void csv(PrintWriter out) {
         new ResultTable<Case>()
-                .column("axis", one -> one.point().axis().label())
-                .column("value", one -> one.point().value())
-                .column("nodes", one -> one.point().nodes().count())
-                .column("partitions", one -> one.point().nodes().partitions())
-                .column("keys", one -> one.point().contents().keys())
-                .column("siblings", one -> one.point().contents().siblings())
-                .column("value_bytes", one -> one.point().contents().valueBytes())
-                .column("request", one -> one.request().label().replace(", ", " "))
-                .column("runs", one -> runs(one).results().size())
-                .column("server_us", "%.2f", this::micros)
-                .column("spread", "%.4f", one -> runs(one).spread(RunResult::serverMicros))
+                .column("axis", growthCase -> growthCase.point().axis().label())
+                .column("value", growthCase -> growthCase.point().value())
+                .column("nodes", growthCase -> growthCase.point().nodes().count())
+                .column("partitions", growthCase -> growthCase.point().nodes().partitions())
+                .column("keys", growthCase -> growthCase.point().contents().keys())
+                .column("siblings", growthCase -> growthCase.point().contents().siblings())
+                .column("value_bytes", growthCase -> growthCase.point().contents().valueBytes())
+                .column("request", growthCase -> growthCase.request().label().replace(", ", " "))
+                .column("runs", growthCase -> runs(growthCase).results().size())
+                .column("server_us", "%.2f", this::serverMicros)
+                .column(
+                        "spread",
+                        "%.4f",
+                        growthCase -> runs(growthCase).spread(RunResult::serverMicros))
                 .column("per_second", "%.1f", this::perSecond)
-                .column("p50_ms", "%.4f", one -> millis(one, 50))
-                .column("p99_ms", "%.4f", one -> millis(one, 99))
+                .column("p50_ms", "%.4f", growthCase -> percentileMillis(growthCase, 50))
+                .column("p99_ms", "%.4f", growthCase -> percentileMillis(growthCase, 99))
                 .column("bytes_read", "%.1f", this::bytesRead)
-                .column("failures", one -> failures(runs(one)))
-                .csv(costs.keySet(), out);
+                .column("failures", growthCase -> failures(runs(growthCase)))
+                .printCsv(costs.keySet(), out);
     }
 
-    private Runs<RunResult> runs(Case one) {
-        return Objects.requireNonNull(costs.get(one));
+    private Runs<RunResult> runs(Case growthCase) {
+        return Objects.requireNonNull(costs.get(growthCase));
     }
 
-    private double micros(Case one) {
-        return runs(one).median(RunResult::serverMicros);
+    private double serverMicros(Case growthCase) {
+        return runs(growthCase).median(RunResult::serverMicros);
     }
 
     /** A run in which no request succeeded has no cost per request, and so there is no spread. */
-    private String spread(Case one) {
-        double spread = runs(one).spread(RunResult::serverMicros);
+    private String spread(Case growthCase) {
+        double spread = runs(growthCase).spread(RunResult::serverMicros);
         return Double.isFinite(spread) ? format("%.0f %%", 100 * spread) : "–";
     }
 
-    private double perSecond(Case one) {
-        return runs(one).median(RunResult::throughput);
+    private double perSecond(Case growthCase) {
+        return runs(growthCase).median(RunResult::throughput);
     }
 
-    private String latencies(Case one) {
-        return format("%.2f, %.2f", millis(one, 50), millis(one, 99));
+    private String latencies(Case growthCase) {
+        return format(
+                "%.2f, %.2f", percentileMillis(growthCase, 50), percentileMillis(growthCase, 99));
     }
 
-    private double millis(Case one, double percent) {
-        return runs(one).median(run -> run.millis(one.request().kind(), percent));
+    private double percentileMillis(Case growthCase, double percent) {
+        return runs(growthCase)
+                .median(run -> run.percentileMillis(growthCase.request().kind(), percent));
     }
 
     /** The mean size of a read's response body. */
-    private double bytesRead(Case one) {
-        return runs(one)
+    private double bytesRead(Case growthCase) {
+        return runs(growthCase)
                 .median(run ->
-                        (double) run.tally().bytesRead()
+                        (double) run.stats().bytesRead()
                                 / Math.max(1, run.operations(ClientOperation.Kind.READ)));
     }
 
     private static long failures(Runs<RunResult> runs) {
-        return runs.sum(run -> run.tally().failed());
+        return runs.sum(run -> run.stats().failed());
     }
 }

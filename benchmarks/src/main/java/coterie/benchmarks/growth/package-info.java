@@ -5,7 +5,7 @@
  * <p>Read {@link coterie.benchmarks.growth.GrowthDimension} and {@link
  * coterie.benchmarks.growth.GrowthPoint} first, then {@link
  * coterie.benchmarks.growth.GrowthKeyspace} for the data and workloads, {@link
- * coterie.benchmarks.growth.LoadedCluster} for the cluster under test, and {@link
+ * coterie.benchmarks.growth.PreloadedCluster} for the cluster under test, and {@link
  * coterie.benchmarks.growth.GrowthBenchmark} for the order of the runs.
  *
  * <p>This package must not depend on a node's internals. It starts nodes, sends them HTTP requests

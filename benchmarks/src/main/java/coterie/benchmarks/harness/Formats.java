@@ -14,7 +14,7 @@ public final class Formats {
     }
 
     /** Rounds to two significant digits. NaN becomes a dash. */
-    public static String twoDigits(double value) {
+    public static String twoSignificantDigits(double value) {
         if (!Double.isFinite(value)) {
             return "–";
         }
@@ -23,7 +23,7 @@ public final class Formats {
     }
 
     /** Formats the value, or returns {@code missing} if it is NaN. */
-    public static String number(String pattern, double value, String missing) {
+    public static String formatOrElse(String pattern, double value, String missing) {
         return Double.isNaN(value) ? missing : format(pattern, value);
     }
 }

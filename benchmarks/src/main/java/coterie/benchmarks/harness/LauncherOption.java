@@ -11,9 +11,9 @@ public final class LauncherOption {
             paramLabel = "WORD",
             defaultValue = "./coterie",
             description = "The command that runs Coterie, with commas between its words.")
-    private List<String> words = List.of();
+    private List<String> command = List.of();
 
-    public List<String> words() {
-        return words;
+    public List<String> command() {
+        return command;
     }
 }

@@ -17,7 +17,7 @@ public final class Ports {
     private Ports() {}
 
     /** Returns consecutive ports that are free now, from a random one on. */
-    public static List<Integer> free(int count) throws BindException {
+    public static List<Integer> findFree(int count) throws BindException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             int first = ThreadLocalRandom.current().nextInt(MIN_PORT, MAX_PORT - count);
             List<Integer> ports = IntStream.range(first, first + count).boxed().toList();
@@ -31,7 +31,7 @@ public final class Ports {
     private static boolean isFree(int port) {
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             return socket.isBound();
-        } catch (IOException taken) {
+        } catch (IOException inUse) {
             return false;
         }
     }

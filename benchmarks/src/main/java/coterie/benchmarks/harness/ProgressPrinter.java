@@ -15,21 +15,21 @@ public final class ProgressPrinter {
     }
 
     /** Announces a run. */
-    public void begins(String name, int run, int runs) {
-        line(format("run %d of %d: %s", run, runs, name));
+    public void announceRun(String name, int run, int runs) {
+        println(format("run %d of %d: %s", run, runs, name));
     }
 
     /** Returns a task that prints the message on every {@code calls}th call. */
-    public Runnable every(int calls, Supplier<String> message) {
-        AtomicInteger called = new AtomicInteger();
+    public Runnable printEveryNthCall(int calls, Supplier<String> message) {
+        AtomicInteger callCount = new AtomicInteger();
         return () -> {
-            if (called.incrementAndGet() % calls == 0) {
-                line(message.get());
+            if (callCount.incrementAndGet() % calls == 0) {
+                println(message.get());
             }
         };
     }
 
-    public void line(String text) {
+    public void println(String text) {
         out.println(text);
         out.flush();
     }

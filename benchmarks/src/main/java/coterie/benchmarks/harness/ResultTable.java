@@ -50,16 +50,22 @@ public final class ResultTable<R> {
         return this;
     }
 
-    public void markdown(Iterable<R> rows, PrintWriter out) {
+    public void printMarkdown(Iterable<R> rows, PrintWriter out) {
         out.println(
-                "|" + join("", one -> one.heading().isEmpty() ? " |" : " " + one.heading() + " |"));
+                "|"
+                        + join(
+                                "",
+                                column ->
+                                        column.heading().isEmpty()
+                                                ? " |"
+                                                : " " + column.heading() + " |"));
         out.println("|" + " --- |".repeat(columns.size()));
         rows.forEach(row -> out.println("|" + join("", column -> column.markdown(row))));
         out.flush();
     }
 
     /** Prints CSV. A column whose values may contain commas must use {@link #quoted}. */
-    public void csv(Iterable<R> rows, PrintWriter out) {
+    public void printCsv(Iterable<R> rows, PrintWriter out) {
         out.println(join(",", Column::heading));
         rows.forEach(row -> out.println(join(",", column -> column.cell(row))));
         out.flush();
@@ -71,13 +77,13 @@ public final class ResultTable<R> {
     }
 
     /** Prints aligned text. */
-    public void text(Iterable<R> rows, PrintWriter out) {
+    public void printText(Iterable<R> rows, PrintWriter out) {
         out.println(join(" ", column -> column.pad(column.heading())));
-        rows.forEach(row -> textRow(row, out));
+        rows.forEach(row -> printTextRow(row, out));
     }
 
     /** Appends a row to aligned text, for results that arrive slowly. */
-    public void textRow(R row, PrintWriter out) {
+    public void printTextRow(R row, PrintWriter out) {
         out.println(join(" ", column -> column.pad(column.cell(row))));
         out.flush();
     }

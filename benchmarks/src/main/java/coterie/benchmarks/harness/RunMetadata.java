@@ -41,7 +41,7 @@ final class RunMetadata {
                         Locale.ROOT,
                         "machine: %d cores (%s), %s %s, load average %.1f in the end",
                         runtime.availableProcessors(),
-                        processor(),
+                        cpuModel(),
                         System.getProperty("os.name"),
                         System.getProperty("os.version"),
                         ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage()),
@@ -66,7 +66,7 @@ final class RunMetadata {
                 .collect(Collectors.joining(" "));
     }
 
-    private static String processor() {
+    private static String cpuModel() {
         try (Stream<String> lines = Files.lines(Path.of("/proc/cpuinfo"), StandardCharsets.UTF_8)) {
             return lines.filter(line -> line.startsWith("model name"))
                     .map(line -> line.substring(line.indexOf(':') + 1).strip())

@@ -33,33 +33,33 @@ public class Runs<R> {
     }
 
     /** The median; NaN if at least half of the runs lack the figure. */
-    public double median(ToDoubleFunction<R> figure) {
-        double[] sorted = sorted(figure);
+    public double median(ToDoubleFunction<R> metric) {
+        double[] sorted = sorted(metric);
         int half = sorted.length / 2;
         return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
     }
 
     /** The median; NaN if any run lacks the figure. */
-    public double strictMedian(ToDoubleFunction<R> figure) {
-        return Double.isNaN(max(figure)) ? Double.NaN : median(figure);
+    public double medianIfAllMeasured(ToDoubleFunction<R> metric) {
+        return Double.isNaN(max(metric)) ? Double.NaN : median(metric);
     }
 
     /** The median, or the greater of the two middle values if the number of runs is even. */
-    public double upperMedian(ToDoubleFunction<R> figure) {
-        return sorted(figure)[results.size() / 2];
+    public double upperMedian(ToDoubleFunction<R> metric) {
+        return sorted(metric)[results.size() / 2];
     }
 
-    public double min(ToDoubleFunction<R> figure) {
-        return sorted(figure)[0];
+    public double min(ToDoubleFunction<R> metric) {
+        return sorted(metric)[0];
     }
 
-    public double max(ToDoubleFunction<R> figure) {
-        return sorted(figure)[results.size() - 1];
+    public double max(ToDoubleFunction<R> metric) {
+        return sorted(metric)[results.size() - 1];
     }
 
     /** The range as a share of the median. */
-    public double spread(ToDoubleFunction<R> figure) {
-        return (max(figure) - min(figure)) / median(figure);
+    public double spread(ToDoubleFunction<R> metric) {
+        return (max(metric) - min(metric)) / median(metric);
     }
 
     public long sum(ToLongFunction<R> count) {
@@ -67,11 +67,11 @@ public class Runs<R> {
     }
 
     /** The median with the minimum and maximum. */
-    public MeasuredValue reading(ToDoubleFunction<R> figure) {
-        return new MeasuredValue(median(figure), min(figure), max(figure));
+    public MeasuredValue medianWithRange(ToDoubleFunction<R> metric) {
+        return new MeasuredValue(median(metric), min(metric), max(metric));
     }
 
-    private double[] sorted(ToDoubleFunction<R> figure) {
-        return results.stream().mapToDouble(figure).sorted().toArray();
+    private double[] sorted(ToDoubleFunction<R> metric) {
+        return results.stream().mapToDouble(metric).sorted().toArray();
     }
 }

@@ -37,14 +37,14 @@ public final class TableOptions {
      *
      * @param arguments that follow {@code ./coterie}
      */
-    public static String typed(List<String> arguments) {
+    public static String shellCommand(List<String> arguments) {
         return arguments.stream()
                 .map(word -> word.matches("[\\w./=,:-]+") ? word : "'" + word + "'")
                 .collect(Collectors.joining(" ", "./coterie ", ""));
     }
 
     /** Whether they go to files, too. */
-    public boolean areWritten() {
+    public boolean hasOutputDirectory() {
         return output != null;
     }
 
@@ -64,10 +64,10 @@ public final class TableOptions {
             Map<String, ? extends Chart> charts)
             throws IOException, InterruptedException {
         CommandLine command = Objects.requireNonNull(spec).commandLine();
-        String typed = typed(command.getParseResult().originalArgs());
+        String shellCommand = shellCommand(command.getParseResult().originalArgs());
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text);
-        RunMetadata.of(typed).forEach(line -> writer.println("- " + line));
+        RunMetadata.of(shellCommand).forEach(line -> writer.println("- " + line));
         markdown.accept(writer);
         writer.flush();
         PrintWriter out = command.getOut();

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 /** Queries the cluster under test over HTTP for the information that benchmarks need. */
 public final class AdminProbe implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final int HUNDRED = 100;
-    private static final int SUCCESS = 2;
+    private static final int STATUS_CLASS_DIVISOR = 100;
+    private static final int SUCCESS_STATUS_CLASS = 2;
 
     private final HttpClient http = HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
     private final ObjectMapper json = new ObjectMapper();
@@ -35,16 +35,16 @@ public final class AdminProbe implements AutoCloseable {
      *
      * @throws IOException if a node cannot be reached
      */
-    public CpuTime processes() throws IOException, InterruptedException {
+    public CpuTimeReader cpuTime() throws IOException, InterruptedException {
         TreeSet<Long> pids = new TreeSet<>();
         for (Endpoint endpoint : endpoints) {
             JsonNode pid = get(endpoint, "/v1/node").path("pid");
             if (!pid.isIntegralNumber() || !endpoint.isLocal()) {
-                return new CpuTime(List.of());
+                return new CpuTimeReader(List.of());
             }
             pids.add(pid.longValue());
         }
-        return new CpuTime(List.copyOf(pids));
+        return new CpuTimeReader(List.copyOf(pids));
     }
 
     /**
@@ -53,38 +53,39 @@ public final class AdminProbe implements AutoCloseable {
      * @throws IOException if no node can be asked
      * @throws IllegalArgumentException if a key has no holder among the endpoints
      */
-    public Routing.Holders holders(String bucket, int keys)
+    public Routing.ToReplicas replicaRouting(String bucket, int keys)
             throws IOException, InterruptedException {
         Map<String, Integer> endpointByNode = endpointByNode();
         JsonNode ring = get(endpoints.getFirst(), "/v1/cluster/ring");
         List<int[]> byPartition = new ArrayList<>();
         for (JsonNode partition : ring.path("partitions")) {
-            byPartition.add(holders(partition, ring.path("n").intValue(), endpointByNode));
+            byPartition.add(replicaEndpoints(partition, ring.path("n").intValue(), endpointByNode));
         }
         Partitioner partitioner = new Partitioner(byPartition.size());
         int[][] byKey = new int[keys][];
         for (int key = 0; key < keys; key++) {
             byKey[key] = byPartition.get(partitioner.of(RequestEncoder.key(bucket, key)).value());
         }
-        return new Routing.Holders(byKey);
+        return new Routing.ToReplicas(byKey);
     }
 
-    private static int[] holders(JsonNode partition, int n, Map<String, Integer> endpointByNode) {
-        List<Integer> holders = new ArrayList<>();
+    private static int[] replicaEndpoints(
+            JsonNode partition, int n, Map<String, Integer> endpointByNode) {
+        List<Integer> replicas = new ArrayList<>();
         JsonNode preferenceList = partition.path("preferenceList");
-        for (int place = 0; place < Math.min(n, preferenceList.size()); place++) {
-            Integer endpoint = endpointByNode.get(preferenceList.get(place).textValue());
+        for (int position = 0; position < Math.min(n, preferenceList.size()); position++) {
+            Integer endpoint = endpointByNode.get(preferenceList.get(position).textValue());
             if (endpoint != null) {
-                holders.add(endpoint);
+                replicas.add(endpoint);
             }
         }
-        if (holders.isEmpty()) {
+        if (replicas.isEmpty()) {
             throw new IllegalArgumentException(
                     "no holder of partition "
                             + partition.path("id")
                             + " is among the addresses given; give those of all members");
         }
-        return holders.stream().mapToInt(Integer::intValue).toArray();
+        return replicas.stream().mapToInt(Integer::intValue).toArray();
     }
 
     private Map<String, Integer> endpointByNode() throws IOException, InterruptedException {
@@ -104,7 +105,7 @@ public final class AdminProbe implements AutoCloseable {
     }
 
     /** The number of hints that all nodes hold. */
-    public long hints() throws IOException, InterruptedException {
+    public long pendingHintCount() throws IOException, InterruptedException {
         long hints = 0;
         for (Endpoint endpoint : endpoints) {
             for (JsonNode target : get(endpoint, "/v1/hints").path("targets")) {
@@ -115,7 +116,7 @@ public final class AdminProbe implements AutoCloseable {
     }
 
     /** The number of Merkle trees that a node has yet to rebuild. */
-    public int rebuildingTrees(int node) throws IOException, InterruptedException {
+    public int rebuildingTreeCount(int node) throws IOException, InterruptedException {
         return get(endpoints.get(node), "/v1/node").at("/antiEntropy/trees/rebuilding").intValue();
     }
 
@@ -130,7 +131,7 @@ public final class AdminProbe implements AutoCloseable {
      * @throws IOException if it does not
      */
     JsonNode get(Endpoint endpoint, String path) throws IOException, InterruptedException {
-        return document(HttpRequest.newBuilder(endpoint.resolve(path)));
+        return sendForJson(HttpRequest.newBuilder(endpoint.resolve(path)));
     }
 
     /**
@@ -140,32 +141,33 @@ public final class AdminProbe implements AutoCloseable {
      */
     void post(Endpoint endpoint, String path) throws IOException, InterruptedException {
         JsonNode _ =
-                document(
+                sendForJson(
                         HttpRequest.newBuilder(endpoint.resolve(path))
                                 .POST(HttpRequest.BodyPublishers.noBody()));
     }
 
     void put(Endpoint endpoint, String path, String body) throws IOException, InterruptedException {
         JsonNode _ =
-                document(
+                sendForJson(
                         HttpRequest.newBuilder(endpoint.resolve(path))
                                 .PUT(HttpRequest.BodyPublishers.ofString(body)));
     }
 
     /** Calls an operation of the DynamoDB API on the first node. */
-    public void dynamoDb(String operation, String json) throws IOException, InterruptedException {
+    public void callDynamoDb(String operation, String json)
+            throws IOException, InterruptedException {
         JsonNode _ =
-                document(
+                sendForJson(
                         HttpRequest.newBuilder(endpoints.getFirst().resolve("/"))
                                 .header("X-Amz-Target", "DynamoDB_20120810." + operation)
                                 .POST(HttpRequest.BodyPublishers.ofString(json)));
     }
 
-    private JsonNode document(HttpRequest.Builder builder)
+    private JsonNode sendForJson(HttpRequest.Builder builder)
             throws IOException, InterruptedException {
         HttpRequest request = builder.timeout(TIMEOUT).build();
         HttpResponse<byte[]> response = send(request);
-        if (response.statusCode() / HUNDRED != SUCCESS) {
+        if (response.statusCode() / STATUS_CLASS_DIVISOR != SUCCESS_STATUS_CLASS) {
             throw new IOException(request.uri() + " answered " + response.statusCode());
         }
         return json.readTree(response.body());

@@ -15,13 +15,13 @@ sealed interface ArrivalSchedule {
     long nextNanos(long now);
 
     /** The next request has been sent. */
-    void taken();
+    void advance();
 
     /** Tells of each request that is too late to be sent at {@code now}, and will not be. */
-    default void giveUpLate(long now, LongConsumer givenUp) {}
+    default void dropOverdue(long now, LongConsumer onDropped) {}
 
     /** Tells of each request that was due before {@code nanos} and has not been sent. */
-    default void giveUpBefore(long nanos, LongConsumer givenUp) {}
+    default void dropDueBefore(long nanos, LongConsumer onDropped) {}
 
     /** Each client sends its next request as soon as it has the response to its last one. */
     record ClosedLoop() implements ArrivalSchedule {
@@ -31,7 +31,7 @@ sealed interface ArrivalSchedule {
         }
 
         @Override
-        public void taken() {}
+        public void advance() {}
     }
 
     /** Evenly spaced requests, independent of the responses, at each rate of a profile in turn. */
@@ -39,10 +39,10 @@ sealed interface ArrivalSchedule {
         private static final double NANOS_PER_SECOND = 1e9;
 
         private final RateProfile profile;
-        private final long latenessNanos;
+        private final long maxDelayNanos;
         private int step;
         private long stepStartNanos;
-        private long passed;
+        private long requestsInStep;
 
         /**
          * @param firstNanos when the first request is due
@@ -50,38 +50,38 @@ sealed interface ArrivalSchedule {
          */
         FixedRate(long firstNanos, RateProfile profile) {
             this.profile = profile;
-            this.latenessNanos = profile.lateness().toNanos();
+            this.maxDelayNanos = profile.maxDelay().toNanos();
             this.stepStartNanos = firstNanos;
         }
 
         @Override
         public long nextNanos(long now) {
             RateProfile.Step current = profile.steps().get(step);
-            long sinceStart = (long) (passed * (NANOS_PER_SECOND / current.perSecond()));
-            if (step + 1 < profile.steps().size() && sinceStart >= current.lasts().toNanos()) {
-                stepStartNanos += current.lasts().toNanos();
+            long sinceStart = (long) (requestsInStep * (NANOS_PER_SECOND / current.perSecond()));
+            if (step + 1 < profile.steps().size() && sinceStart >= current.duration().toNanos()) {
+                stepStartNanos += current.duration().toNanos();
                 step++;
-                passed = 0;
+                requestsInStep = 0;
                 return stepStartNanos;
             }
             return stepStartNanos + sinceStart;
         }
 
         @Override
-        public void taken() {
-            passed++;
+        public void advance() {
+            requestsInStep++;
         }
 
         @Override
-        public void giveUpLate(long now, LongConsumer givenUp) {
-            giveUpBefore(now - latenessNanos, givenUp);
+        public void dropOverdue(long now, LongConsumer onDropped) {
+            dropDueBefore(now - maxDelayNanos, onDropped);
         }
 
         @Override
-        public void giveUpBefore(long nanos, LongConsumer givenUp) {
+        public void dropDueBefore(long nanos, LongConsumer onDropped) {
             for (long next = nextNanos(nanos); next - nanos < 0; next = nextNanos(nanos)) {
-                givenUp.accept(next);
-                taken();
+                onDropped.accept(next);
+                advance();
             }
         }
     }

@@ -19,39 +19,40 @@ public final class BatchCodec implements WireProtocol.ClientCodec {
     /** Where the status begins in each line of a response. */
     private static final int STATUS_COLUMN = "{\"status\":".length();
 
-    private final String head;
+    private final String headerPrefix;
     private final String bucket;
-    private final int keys;
-    private final byte[] putEnd;
+    private final int keysPerBatch;
+    private final byte[] putLineSuffix;
     private final ResponseParser parser = new ResponseParser(this::readStatuses);
     private final ByteBuffer body;
     private int column;
     private int lineStatus;
     private int highestStatus;
 
-    private BatchCodec(Endpoint endpoint, String bucket, int keys, int valueBytes) {
+    private BatchCodec(Endpoint endpoint, String bucket, int keysPerBatch, int valueBytes) {
         byte[] value = new byte[valueBytes];
-        new SplittableRandom(keys).nextBytes(value);
-        this.head =
+        new SplittableRandom(keysPerBatch).nextBytes(value);
+        this.headerPrefix =
                 "POST /v1/batch HTTP/1.1\r\nHost: "
                         + endpoint
                         + "\r\nContent-Type: application/x-ndjson\r\nContent-Length: ";
         this.bucket = bucket;
-        this.keys = keys;
-        this.putEnd =
+        this.keysPerBatch = keysPerBatch;
+        this.putLineSuffix =
                 ("\",\"base64\":\"" + Base64.getEncoder().encodeToString(value) + "\"}\n")
                         .getBytes(UTF_8);
-        this.body = ByteBuffer.allocate(requestBytes(keys, valueBytes));
+        this.body = ByteBuffer.allocate(maxRequestBytes(keysPerBatch, valueBytes));
     }
 
     /** Batches of so many keys, with the bucket's quorums. */
-    public static WireProtocol protocol(int keys, int valueBytes) {
-        return (endpoint, bucket, _, _) -> new BatchCodec(endpoint, bucket, keys, valueBytes);
+    public static WireProtocol protocol(int keysPerBatch, int valueBytes) {
+        return (endpoint, bucket, _, _) ->
+                new BatchCodec(endpoint, bucket, keysPerBatch, valueBytes);
     }
 
     /** The value size with which a load has room for such a batch. */
-    public static int requestBytes(int keys, int valueBytes) {
-        return keys * (LINE_BYTES + valueBytes * 4 / 3);
+    public static int maxRequestBytes(int keysPerBatch, int valueBytes) {
+        return keysPerBatch * (LINE_BYTES + valueBytes * 4 / 3);
     }
 
     @Override
@@ -61,23 +62,23 @@ public final class BatchCodec implements WireProtocol.ClientCodec {
                 "{\"op\":\"%s\",\"bucket\":\"%s\",\"key\":\""
                         .formatted(isRead ? "get" : "put", bucket)
                         .getBytes(UTF_8);
-        byte[] end = isRead ? "\"}\n".getBytes(UTF_8) : putEnd;
+        byte[] end = isRead ? "\"}\n".getBytes(UTF_8) : putLineSuffix;
         body.clear();
-        for (int i = 0; i < keys; i++) {
-            PayloadGenerator.putKey(operation.key() * keys + i, body.put(start));
+        for (int i = 0; i < keysPerBatch; i++) {
+            PayloadGenerator.putKey(operation.key() * keysPerBatch + i, body.put(start));
             body.put(end);
         }
         parser.reset();
         column = 0;
         lineStatus = 0;
         highestStatus = 0;
-        request.put((head + body.position() + "\r\n\r\n").getBytes(UTF_8)).put(body.flip());
+        request.put((headerPrefix + body.position() + "\r\n\r\n").getBytes(UTF_8)).put(body.flip());
     }
 
     @Override
     public @Nullable ServerResponse decode(ByteBuffer input) throws MalformedResponse {
         ServerResponse response = HttpClientCodec.decode(parser, input);
-        return response == null || !response.ok()
+        return response == null || !response.isSuccess()
                 ? response
                 : new ServerResponse(highestStatus, response.bodyBytes(), null, null);
     }
@@ -95,7 +96,7 @@ public final class BatchCodec implements WireProtocol.ClientCodec {
     }
 
     @Override
-    public boolean isOver() {
-        return parser.closes();
+    public boolean closesConnection() {
+        return parser.closesConnection();
     }
 }

@@ -26,13 +26,13 @@ final class ClientLoop implements Callable<IntervalStats> {
      * is due within one, the loop therefore looks for answers every PAUSE_NANOS instead. Only a fixed rate with idle
      * clients comes there; a closed loop always has something to send or all clients waiting.
      */
-    private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
     /** How often the clients are searched for one whose answer does not come. */
-    private static final long SWEEP_MILLIS = 100;
+    private static final long TIMEOUT_CHECK_MILLIS = 100;
 
     /** How long a client rests whose connection failed. */
-    static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int INPUT_BYTES = 256 * 1024;
 
@@ -40,29 +40,29 @@ final class ClientLoop implements Callable<IntervalStats> {
     private final ArrivalSchedule arrivals;
     private final MeasurementWindow window;
     private final long timeoutNanos;
-    private final IntervalStats tallies;
+    private final IntervalStats intervalStats;
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
-    private final ArrayDeque<LoadClient> idle;
-    private final ArrayDeque<LoadClient> resting = new ArrayDeque<>();
-    private long nextSweepNanos;
+    private final ArrayDeque<LoadClient> idleClients;
+    private final ArrayDeque<LoadClient> clientsInBackoff = new ArrayDeque<>();
+    private long nextTimeoutCheckNanos;
     private int inFlight;
 
     /**
      * @param timeoutNanos how long to wait for an answer
-     * @param tallies count what lies in the window
+     * @param intervalStats count what lies in the window
      */
     ClientLoop(
             List<LoadClient> clients,
             ArrivalSchedule arrivals,
             MeasurementWindow window,
             long timeoutNanos,
-            IntervalStats tallies) {
+            IntervalStats intervalStats) {
         this.clients = clients;
         this.arrivals = arrivals;
         this.window = window;
         this.timeoutNanos = timeoutNanos;
-        this.tallies = tallies;
-        this.idle = new ArrayDeque<>(clients);
+        this.intervalStats = intervalStats;
+        this.idleClients = new ArrayDeque<>(clients);
     }
 
     /**
@@ -73,122 +73,127 @@ final class ClientLoop implements Callable<IntervalStats> {
     public IntervalStats call() throws IOException {
         try (Selector selector = Selector.open()) {
             long now = System.nanoTime();
-            nextSweepNanos = now;
-            while (sendDue(selector, now) || inFlight > 0) {
+            nextTimeoutCheckNanos = now;
+            while (sendDueRequests(selector, now) || inFlight > 0) {
                 await(selector, now);
                 now = System.nanoTime();
-                sweep(now);
+                checkBackoffsAndTimeouts(now);
             }
-            arrivals.giveUpBefore(window.endNanos(), this::notSent);
-            return tallies;
+            arrivals.dropDueBefore(window.endNanos(), this::onDropped);
+            return intervalStats;
         } finally {
             clients.forEach(LoadClient::close);
         }
     }
 
     /** Sends what is due, as far as clients are idle; false once nothing more is to be sent. */
-    private boolean sendDue(Selector selector, long now) {
-        if (window.over(now)) {
+    private boolean sendDueRequests(Selector selector, long now) {
+        if (window.hasEndedAt(now)) {
             return false;
         }
-        arrivals.giveUpLate(now, this::notSent);
-        while (!idle.isEmpty()) {
-            long intended = arrivals.nextNanos(now);
-            if (intended - now > 0) {
+        arrivals.dropOverdue(now, this::onDropped);
+        while (!idleClients.isEmpty()) {
+            long intendedNanos = arrivals.nextNanos(now);
+            if (intendedNanos - now > 0) {
                 return true;
             }
-            LoadClient client = idle.poll();
-            if (client.prepare()) {
-                arrivals.taken();
-                send(client, selector, intended, now);
+            LoadClient client = idleClients.poll();
+            if (client.prepareNextOperation()) {
+                arrivals.advance();
+                send(client, selector, intendedNanos, now);
             }
         }
-        return inFlight > 0 || !resting.isEmpty();
+        return inFlight > 0 || !clientsInBackoff.isEmpty();
     }
 
-    private void send(LoadClient client, Selector selector, long intended, long now) {
+    private void send(LoadClient client, Selector selector, long intendedNanos, long now) {
         inFlight++;
         try {
-            client.send(selector, intended, now);
+            client.send(selector, intendedNanos, now);
         } catch (IOException e) {
-            failed(client, kind(e), now);
+            onFailure(client, failureKind(e), now);
         }
     }
 
     private void await(Selector selector, long now) throws IOException {
-        long wait =
-                idle.isEmpty() || window.over(now) ? Long.MAX_VALUE : arrivals.nextNanos(now) - now;
-        long millis = Math.min(SWEEP_MILLIS, TimeUnit.NANOSECONDS.toMillis(wait));
+        long waitNanos =
+                idleClients.isEmpty() || window.hasEndedAt(now)
+                        ? Long.MAX_VALUE
+                        : arrivals.nextNanos(now) - now;
+        long millis = Math.min(TIMEOUT_CHECK_MILLIS, TimeUnit.NANOSECONDS.toMillis(waitNanos));
         if (millis > 0) {
-            selector.select(this::ready, millis);
-        } else if (selector.selectNow(this::ready) == 0) {
-            LockSupport.parkNanos(Math.min(wait, PAUSE_NANOS));
+            selector.select(this::onReady, millis);
+        } else if (selector.selectNow(this::onReady) == 0) {
+            LockSupport.parkNanos(Math.min(waitNanos, POLL_INTERVAL_NANOS));
         }
     }
 
-    private void ready(SelectionKey key) {
+    private void onReady(SelectionKey key) {
         Connection connection = (Connection) key.attachment();
         LoadClient client = connection.client();
         try {
-            ServerResponse answer = client.proceed(connection, input);
-            if (answer != null) {
-                answered(client, answer);
+            ServerResponse response = client.onReady(connection, input);
+            if (response != null) {
+                onResponse(client, response);
             }
         } catch (IOException e) {
-            failed(client, kind(e), System.nanoTime());
+            onFailure(client, failureKind(e), System.nanoTime());
         }
     }
 
-    private void answered(LoadClient client, ServerResponse answer) {
-        OperationStats tally = tallies.at(client.intendedNanos());
-        if (tally != null) {
-            tally.answered(client.operation(), answer, System.nanoTime() - client.intendedNanos());
+    private void onResponse(LoadClient client, ServerResponse response) {
+        OperationStats stats = intervalStats.at(client.intendedNanos());
+        if (stats != null) {
+            stats.recordResponse(
+                    client.operation(), response, System.nanoTime() - client.intendedNanos());
         }
-        client.answered(answer);
+        client.onResponse(response);
         inFlight--;
-        idle.add(client);
+        idleClients.add(client);
     }
 
-    private void failed(LoadClient client, String kind, long now) {
-        count(kind, client.intendedNanos());
-        client.failed(now + REST_NANOS);
+    private void onFailure(LoadClient client, String kind, long now) {
+        recordFailure(kind, client.intendedNanos());
+        client.onFailure(now + BACKOFF_NANOS);
         inFlight--;
-        resting.add(client);
+        clientsInBackoff.add(client);
     }
 
-    private void sweep(long now) {
-        for (LoadClient rested = rested(now); rested != null; rested = rested(now)) {
-            idle.add(rested);
+    private void checkBackoffsAndTimeouts(long now) {
+        for (LoadClient ready = pollBackoffExpired(now);
+                ready != null;
+                ready = pollBackoffExpired(now)) {
+            idleClients.add(ready);
         }
-        if (now - nextSweepNanos < 0) {
+        if (now - nextTimeoutCheckNanos < 0) {
             return;
         }
-        nextSweepNanos = now + TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS);
+        nextTimeoutCheckNanos = now + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_CHECK_MILLIS);
         for (LoadClient client : clients) {
-            if (client.inFlight() && now - client.sentNanos() > timeoutNanos) {
-                failed(client, "no answer", now);
+            if (client.hasRequestInFlight() && now - client.sentNanos() > timeoutNanos) {
+                onFailure(client, "no answer", now);
             }
         }
     }
 
-    private @Nullable LoadClient rested(long now) {
-        LoadClient first = resting.peek();
-        return first != null && now - first.restsUntilNanos() >= 0 ? resting.poll() : null;
+    private @Nullable LoadClient pollBackoffExpired(long now) {
+        LoadClient first = clientsInBackoff.peek();
+        return first != null && now - first.backoffEndNanos() >= 0 ? clientsInBackoff.poll() : null;
     }
 
     /** The servers did not keep up with the rate, so that no client was free. */
-    private void notSent(long intendedNanos) {
-        count("not sent in time", intendedNanos);
+    private void onDropped(long intendedNanos) {
+        recordFailure("not sent in time", intendedNanos);
     }
 
-    private void count(String failure, long intendedNanos) {
-        OperationStats tally = tallies.at(intendedNanos);
-        if (tally != null) {
-            tally.failed(failure);
+    private void recordFailure(String failure, long intendedNanos) {
+        OperationStats stats = intervalStats.at(intendedNanos);
+        if (stats != null) {
+            stats.recordFailure(failure);
         }
     }
 
-    private static String kind(IOException e) {
+    private static String failureKind(IOException e) {
         return switch (e) {
             case ConnectException _, NoRouteToHostException _ -> "unreachable";
             case MalformedResponse _ -> "malformed answer";

@@ -22,7 +22,7 @@ public final class ClusterOptions {
     @Option(
             names = "--owner-only",
             description = "Send each request to a replica of its key, by the ring at the start.")
-    private boolean ownerOnly;
+    private boolean routesToReplicas;
 
     @Option(
             names = "--server-pids",
@@ -41,11 +41,14 @@ public final class ClusterOptions {
     public SystemUnderTest cluster(String bucket, int keys)
             throws IOException, InterruptedException {
         List<Endpoint> endpoints = urls.stream().map(Endpoint::parse).toList();
-        try (AdminProbe view = new AdminProbe(endpoints)) {
+        try (AdminProbe probe = new AdminProbe(endpoints)) {
             Routing routing =
-                    ownerOnly ? view.holders(bucket, keys) : new Routing.Spread(endpoints.size());
-            CpuTime processes = serverPids.isEmpty() ? view.processes() : new CpuTime(serverPids);
-            return new SystemUnderTest(endpoints, routing, processes);
+                    routesToReplicas
+                            ? probe.replicaRouting(bucket, keys)
+                            : new Routing.PerClient(endpoints.size());
+            CpuTimeReader cpuTime =
+                    serverPids.isEmpty() ? probe.cpuTime() : new CpuTimeReader(serverPids);
+            return new SystemUnderTest(endpoints, routing, cpuTime);
         }
     }
 }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class Connection {
     private final Endpoint endpoint;
     private final LoadClient client;
-    private final Function<Endpoint, WireProtocol.ClientCodec> conversations;
-    private WireProtocol.@Nullable ClientCodec conversation;
+    private final Function<Endpoint, WireProtocol.ClientCodec> codecFactory;
+    private WireProtocol.@Nullable ClientCodec codec;
     private @Nullable SocketChannel channel;
     private @Nullable SelectionKey key;
     private @Nullable ByteBuffer request;
@@ -30,8 +30,8 @@ final class Connection {
     Connection(
             Endpoint endpoint,
             LoadClient client,
-            Function<Endpoint, WireProtocol.ClientCodec> conversations) {
-        this.conversations = conversations;
+            Function<Endpoint, WireProtocol.ClientCodec> codecFactory) {
+        this.codecFactory = codecFactory;
         this.endpoint = endpoint;
         this.client = client;
     }
@@ -49,11 +49,11 @@ final class Connection {
         this.request = request;
 
         try {
-            SocketChannel open = channel == null ? open(selector) : channel;
-            Objects.requireNonNull(conversation).encode(operation, request.clear());
+            SocketChannel socket = channel == null ? open(selector) : channel;
+            Objects.requireNonNull(codec).encode(operation, request.clear());
             request.flip();
-            if (open.isConnected()) {
-                write(open);
+            if (socket.isConnected()) {
+                write(socket);
             }
         } catch (IOException e) {
             close();
@@ -68,19 +68,19 @@ final class Connection {
      * @return the answer, if that is complete now
      * @throws IOException if the connection failed; it is closed then
      */
-    @Nullable ServerResponse proceed(ByteBuffer input) throws IOException {
-        SocketChannel open = channel;
-        if (open == null) {
+    @Nullable ServerResponse onReady(ByteBuffer input) throws IOException {
+        SocketChannel socket = channel;
+        if (socket == null) {
             return null;
         }
         try {
-            if (!open.isConnected() && !open.finishConnect()) {
+            if (!socket.isConnected() && !socket.finishConnect()) {
                 return null;
             }
             if (request != null && request.hasRemaining()) {
-                write(open);
+                write(socket);
             }
-            return read(open, input);
+            return read(socket, input);
         } catch (IOException e) {
             close();
             throw e;
@@ -89,13 +89,13 @@ final class Connection {
 
     /** Closes the channel; a request in flight is forgotten. */
     void close() {
-        SocketChannel open = channel;
+        SocketChannel socket = channel;
         channel = null;
         key = null;
         request = null;
-        if (open != null) {
+        if (socket != null) {
             try {
-                open.close();
+                socket.close();
             } catch (IOException e) {
                 // The peer is gone or goes with it: nothing is lost by a close that fails.
             }
@@ -103,52 +103,53 @@ final class Connection {
     }
 
     private SocketChannel open(Selector selector) throws IOException {
-        SocketChannel opened = SocketChannel.open();
-        channel = opened;
-        conversation = conversations.apply(endpoint);
-        opened.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        boolean connected = conversation.connect(opened, endpoint.address());
+        SocketChannel socket = SocketChannel.open();
+        channel = socket;
+        codec = codecFactory.apply(endpoint);
+        socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        boolean connected = codec.connect(socket, endpoint.address());
         key =
-                opened.register(
+                socket.register(
                         selector, connected ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, this);
-        return opened;
+        return socket;
     }
 
-    private void write(SocketChannel open) throws IOException {
+    private void write(SocketChannel socket) throws IOException {
         if (request != null) {
-            open.write(request);
-            interest(
+            socket.write(request);
+            setInterestOps(
                     request.hasRemaining()
                             ? SelectionKey.OP_READ | SelectionKey.OP_WRITE
                             : SelectionKey.OP_READ);
         }
     }
 
-    private void interest(int operations) {
+    private void setInterestOps(int operations) {
         if (key != null && key.interestOps() != operations) {
             key.interestOps(operations);
         }
     }
 
-    private @Nullable ServerResponse read(SocketChannel open, ByteBuffer input) throws IOException {
-        int count = open.read(input.clear());
+    private @Nullable ServerResponse read(SocketChannel socket, ByteBuffer input)
+            throws IOException {
+        int count = socket.read(input.clear());
         if (count < 0) {
             throw new EOFException("the server closed the connection");
         }
         if (count == 0) {
             return null;
         }
-        if (request == null || conversation == null) {
+        if (request == null || codec == null) {
             throw new MalformedResponse("bytes that no request asked for");
         }
-        ServerResponse answer = conversation.decode(input.flip());
-        if (answer == null) {
+        ServerResponse response = codec.decode(input.flip());
+        if (response == null) {
             return null;
         }
         request = null;
-        if (conversation.isOver()) {
+        if (codec.closesConnection()) {
             close();
         }
-        return answer;
+        return response;
     }
 }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 interface ContextCache {
 
     /** The one of the key of the given index; null if none is known. */
-    @Nullable String of(int key);
+    @Nullable String get(int key);
 
     /** Takes the context of an answer about the key. */
-    void remember(int key, String context);
+    void put(int key, String context);
 }

@@ -25,12 +25,12 @@ public record Endpoint(String host, int port) {
                         parsed.getHost(), parsed.getPort() < 0 ? DEFAULT_PORT : parsed.getPort());
             }
         } catch (MalformedURLException e) {
-            throw new IllegalArgumentException(rejection(url), e);
+            throw new IllegalArgumentException(invalidAddressMessage(url), e);
         }
-        throw new IllegalArgumentException(rejection(url));
+        throw new IllegalArgumentException(invalidAddressMessage(url));
     }
 
-    private static String rejection(String url) {
+    private static String invalidAddressMessage(String url) {
         return "an address must be http://HOST:PORT, not " + url;
     }
 

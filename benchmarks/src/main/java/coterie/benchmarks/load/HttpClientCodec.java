@@ -29,11 +29,11 @@ final class HttpClientCodec implements WireProtocol.ClientCodec {
         if (parser.feed(input.array(), input.arrayOffset(), end) < end) {
             throw new MalformedResponse("bytes that no request asked for");
         }
-        return parser.complete() ? parser.answer() : null;
+        return parser.isComplete() ? parser.response() : null;
     }
 
     @Override
-    public boolean isOver() {
-        return parser.closes();
+    public boolean closesConnection() {
+        return parser.closesConnection();
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class IntervalStats {
     private final MeasurementWindow window;
     private final long intervalNanos;
-    private final List<OperationStats> tallies = new ArrayList<>();
+    private final List<OperationStats> intervals = new ArrayList<>();
 
     /**
      * @param intervalNanos length of all intervals but the last, which may be shorter; at least 1
@@ -23,31 +23,31 @@ final class IntervalStats {
         long length = window.endNanos() - window.startNanos();
         long count = length / intervalNanos + (length % intervalNanos == 0 ? 0 : 1);
         for (long i = 0; i < count; i++) {
-            tallies.add(new OperationStats(absentIsFailure));
+            intervals.add(new OperationStats(absentIsFailure));
         }
     }
 
     /** One for the whole window. */
-    static IntervalStats whole(MeasurementWindow window, boolean absentIsFailure) {
+    static IntervalStats singleInterval(MeasurementWindow window, boolean absentIsFailure) {
         return new IntervalStats(window, window.endNanos() - window.startNanos(), absentIsFailure);
     }
 
     /** Counts an operation that was meant to start then; null where that is not measured. */
     @Nullable OperationStats at(long intendedNanos) {
         return window.contains(intendedNanos)
-                ? tallies.get((int) ((intendedNanos - window.startNanos()) / intervalNanos))
+                ? intervals.get((int) ((intendedNanos - window.startNanos()) / intervalNanos))
                 : null;
     }
 
     /** Adds what another thread, which has ended, counted in the same intervals. */
     void add(IntervalStats other) {
-        for (int i = 0; i < tallies.size(); i++) {
-            tallies.get(i).add(other.tallies.get(i));
+        for (int i = 0; i < intervals.size(); i++) {
+            intervals.get(i).add(other.intervals.get(i));
         }
     }
 
     /** That of each interval. */
-    List<OperationStats> inOrder() {
-        return List.copyOf(tallies);
+    List<OperationStats> intervals() {
+        return List.copyOf(intervals);
     }
 }

@@ -16,13 +16,14 @@ public final class JvmFlags {
      * Those of the first of the processes that has any to show, or else this process's own. Agents
      * and recordings are left out: two processes cannot share a port or a file.
      */
-    public static List<String> ofFirst(List<Long> pids) {
+    public static List<String> ofFirstReadableProcess(List<Long> pids) {
         return pids.stream()
                 .map(JvmFlags::of)
                 .filter(flags -> !flags.isEmpty())
                 .findFirst()
-                .orElseGet(
-                        () -> shareable(ManagementFactory.getRuntimeMXBean().getInputArguments()));
+                .orElseGet(() ->
+                        withoutAgentsOrRecordings(
+                                ManagementFactory.getRuntimeMXBean().getInputArguments()));
     }
 
     private static List<String> of(long pid) {
@@ -32,19 +33,19 @@ public final class JvmFlags {
                     Files.readString(
                             Path.of("/proc", Long.toString(pid), "cmdline"),
                             StandardCharsets.UTF_8);
-            return flags(Arrays.asList(line.split("\0")));
+            return extractFlags(Arrays.asList(line.split("\0")));
         } catch (IOException e) {
             return List.of();
         }
     }
 
     /** The flags among a command's words: those from the second to the class path. */
-    static List<String> flags(List<String> words) {
-        int end = words.indexOf("-cp");
-        return end < 1 ? List.of() : shareable(words.subList(1, end));
+    static List<String> extractFlags(List<String> commandLine) {
+        int end = commandLine.indexOf("-cp");
+        return end < 1 ? List.of() : withoutAgentsOrRecordings(commandLine.subList(1, end));
     }
 
-    private static List<String> shareable(List<String> flags) {
+    private static List<String> withoutAgentsOrRecordings(List<String> flags) {
         return flags.stream()
                 .filter(flag -> !flag.startsWith("-agent") && !flag.startsWith("-javaagent"))
                 .filter(flag -> !flag.contains("FlightRecord"))

@@ -18,7 +18,7 @@ public interface KeyDistribution {
         /** One key alone. */
         single;
 
-        KeyDistribution over(int keys) {
+        KeyDistribution create(int keys) {
             return switch (this) {
                 case zipfian -> new ScrambledZipfian(keys);
                 case uniform -> random -> random.nextInt(keys);

@@ -17,7 +17,7 @@ public final class LoadBenchmark {
      *
      * @param contexts the causal contexts that its clients hold for those servers
      */
-    public record Trial(Variant variant, SystemUnderTest subject, Contexts contexts) {}
+    public record Trial(Variant variant, SystemUnderTest servers, ClientContexts contexts) {}
 
     private final LoadPlan plan;
     private final SplittableRandom random;
@@ -40,29 +40,31 @@ public final class LoadBenchmark {
     }
 
     /** The same with runs of another length. Each call draws a new sequence of keys. */
-    public LoadBenchmark lasting(Duration warmup, Duration measured) {
-        return new LoadBenchmark(plan.lasting(warmup, measured), random.split(), progress);
+    public LoadBenchmark withDurations(Duration warmup, Duration duration) {
+        return new LoadBenchmark(plan.withDurations(warmup, duration), random.split(), progress);
     }
 
     /** Gives every key a value; false if some could not be loaded. */
-    public boolean load(Trial trial) throws InterruptedException {
-        return load(trial, trial.contexts().loading(plan.valueBytes(), false, key -> key));
+    public boolean preload(Trial trial) throws InterruptedException {
+        return preload(
+                trial, trial.contexts().preloadWorkload(plan.valueBytes(), false, key -> key));
     }
 
     /**
-     * Gives every key a value, of which none has had one: half the requests of {@link #load}, and
-     * in the order in which nodes keep the keys. False if some could not be loaded.
+     * Gives every key a value, of which none has had one: half the requests of {@link #preload},
+     * and in the order in which nodes keep the keys. False if some could not be loaded.
      *
      * @param partitions of the cluster's ring
      */
-    public boolean loadFresh(Trial trial, int partitions) throws InterruptedException {
+    public boolean preloadEmptyBucket(Trial trial, int partitions) throws InterruptedException {
         PreloadOrder order = new PreloadOrder(plan.bucket(), plan.keys(), partitions);
-        return load(trial, trial.contexts().loading(plan.valueBytes(), true, order::at));
+        return preload(
+                trial, trial.contexts().preloadWorkload(plan.valueBytes(), true, order::keyAt));
     }
 
-    private boolean load(Trial trial, PreloadWorkload loading) throws InterruptedException {
-        loadRun(trial).load(loading, progress);
-        return loading.givenUp() == 0;
+    private boolean preload(Trial trial, PreloadWorkload workload) throws InterruptedException {
+        loadRun(trial).preload(workload, progress);
+        return workload.failedKeys() == 0;
     }
 
     /** Measures; the results come in the order of the runs. */
@@ -78,7 +80,7 @@ public final class LoadBenchmark {
 
     /** Measures one run of one trial. */
     public RunResult measure(Trial trial, int run) throws InterruptedException {
-        progress.begins(trial.variant().name(), run, plan.runs());
+        progress.announceRun(trial.variant().name(), run, plan.runs());
         return loadRun(trial).measure(run);
     }
 
@@ -87,13 +89,13 @@ public final class LoadBenchmark {
      *
      * @return what was counted in each interval, the first first
      */
-    public List<OperationStats> follow(Trial trial, RateProfile profile, Duration interval)
+    public List<OperationStats> runProfile(Trial trial, RateProfile profile, Duration interval)
             throws InterruptedException {
-        return loadRun(trial).follow(profile, interval);
+        return loadRun(trial).runProfile(profile, interval);
     }
 
     private LoadRun loadRun(Trial trial) {
         return new LoadRun(
-                plan, trial.subject(), trial.variant(), trial.contexts(), random.split());
+                plan, trial.servers(), trial.variant(), trial.contexts(), random.split());
     }
 }

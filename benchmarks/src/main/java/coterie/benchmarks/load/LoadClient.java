@@ -19,11 +19,11 @@ final class LoadClient {
      * The destinations of requests, and their encoding.
      *
      * @param endpoints the nodes
-     * @param conversations creates the protocol state of each new connection
+     * @param codecFactory creates the protocol state of each new connection
      */
     record Targets(
             List<Endpoint> endpoints,
-            Function<Endpoint, WireProtocol.ClientCodec> conversations,
+            Function<Endpoint, WireProtocol.ClientCodec> codecFactory,
             Routing routing) {}
 
     private final Workload workload;
@@ -31,31 +31,36 @@ final class LoadClient {
     private final RandomGenerator random;
     private final List<Connection> connections = new ArrayList<>();
     private final ByteBuffer request;
-    private int home;
+    private int preferredEndpoint;
     private @Nullable ClientOperation operation;
-    private @Nullable Connection busy;
+    private @Nullable Connection activeConnection;
     private long intendedNanos;
     private long sentNanos;
-    private long restsUntilNanos;
+    private long backoffEndNanos;
 
     /**
-     * @param home which endpoint it begins with, where the routing leaves it the choice
+     * @param preferredEndpoint which endpoint it begins with, where the routing leaves it the
+     *     choice
      * @param valueBytes the longest value that it writes
      */
     LoadClient(
-            Workload workload, Targets targets, int home, int valueBytes, RandomGenerator random) {
+            Workload workload,
+            Targets targets,
+            int preferredEndpoint,
+            int valueBytes,
+            RandomGenerator random) {
         this.workload = workload;
         this.targets = targets;
-        this.home = home;
+        this.preferredEndpoint = preferredEndpoint;
         this.random = random;
-        this.request = ByteBuffer.allocate(RequestEncoder.MAX_HEAD_BYTES + valueBytes);
+        this.request = ByteBuffer.allocate(RequestEncoder.MAX_HEADER_BYTES + valueBytes);
         targets.endpoints()
                 .forEach(endpoint ->
-                        connections.add(new Connection(endpoint, this, targets.conversations())));
+                        connections.add(new Connection(endpoint, this, targets.codecFactory())));
     }
 
     /** Decides on the next operation, unless there is none left; {@link #send} follows. */
-    boolean prepare() {
+    boolean prepareNextOperation() {
         operation = workload.next();
         return operation != null;
     }
@@ -64,16 +69,16 @@ final class LoadClient {
      * Sends what was prepared.
      *
      * @param intendedNanos when it was meant to start
-     * @throws IOException if that failed at once; {@link #failed} follows
+     * @throws IOException if that failed at once; {@link #onFailure} follows
      */
     void send(Selector selector, long intendedNanos, long now) throws IOException {
         this.intendedNanos = intendedNanos;
         this.sentNanos = now;
         ClientOperation prepared = operation();
-        int endpoint = targets.routing().endpointFor(prepared.key(), home, random);
+        int endpoint = targets.routing().endpointFor(prepared.key(), preferredEndpoint, random);
 
         Connection connection = connections.get(endpoint);
-        busy = connection;
+        activeConnection = connection;
         connection.send(prepared, request, selector);
     }
 
@@ -81,35 +86,35 @@ final class LoadClient {
      * Goes on with the request in flight, or notices that the server closed an idle connection.
      *
      * @return the answer, if it is complete
-     * @throws IOException if the request in flight failed; {@link #failed} follows
+     * @throws IOException if the request in flight failed; {@link #onFailure} follows
      */
-    @Nullable ServerResponse proceed(Connection ready, ByteBuffer input) throws IOException {
-        if (ready != busy) {
-            ready.close();
+    @Nullable ServerResponse onReady(Connection connection, ByteBuffer input) throws IOException {
+        if (connection != activeConnection) {
+            connection.close();
             return null;
         }
-        return ready.proceed(input);
+        return connection.onReady(input);
     }
 
     /** Takes note of the answer to the request in flight. */
-    void answered(ServerResponse answer) {
-        workload.answered(operation(), answer);
-        busy = null;
+    void onResponse(ServerResponse response) {
+        workload.onResponse(operation(), response);
+        activeConnection = null;
     }
 
     /** Gives up the request in flight, and turns to another endpoint after a rest. */
-    void failed(long restsUntilNanos) {
-        this.restsUntilNanos = restsUntilNanos;
-        workload.failed(operation());
-        if (busy != null) {
-            busy.close();
-            busy = null;
+    void onFailure(long backoffEndNanos) {
+        this.backoffEndNanos = backoffEndNanos;
+        workload.onFailure(operation());
+        if (activeConnection != null) {
+            activeConnection.close();
+            activeConnection = null;
         }
-        home++;
+        preferredEndpoint++;
     }
 
-    boolean inFlight() {
-        return busy != null;
+    boolean hasRequestInFlight() {
+        return activeConnection != null;
     }
 
     /** The operation prepared or in flight. */
@@ -131,8 +136,8 @@ final class LoadClient {
     }
 
     /** When it may send again, after a failure. */
-    long restsUntilNanos() {
-        return restsUntilNanos;
+    long backoffEndNanos() {
+        return backoffEndNanos;
     }
 
     void close() {

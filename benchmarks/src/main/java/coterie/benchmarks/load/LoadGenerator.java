@@ -9,7 +9,7 @@ import java.util.function.IntFunction;
 public final class LoadGenerator {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final SystemUnderTest subject;
+    private final SystemUnderTest servers;
     private final SplittableRandom random;
 
     /**
@@ -17,8 +17,8 @@ public final class LoadGenerator {
      *
      * @param seed of all that is drawn
      */
-    public LoadGenerator(SystemUnderTest subject, long seed) {
-        this.subject = subject;
+    public LoadGenerator(SystemUnderTest servers, long seed) {
+        this.servers = servers;
         this.random = new SplittableRandom(seed);
     }
 
@@ -28,7 +28,8 @@ public final class LoadGenerator {
      * @param valueBytes length of the values written
      * @param clients the number of clients, each with one request in flight
      */
-    public record Requests(String bucket, Quorums quorums, int valueBytes, int clients) {}
+    public record RequestSettings(
+            String bucket, ConsistencySettings quorums, int valueBytes, int clients) {}
 
     /**
      * A closed loop: warms up, measures, and waits for the last answers. A key without a value is a
@@ -37,20 +38,24 @@ public final class LoadGenerator {
      * @param workloads what each client does, by its number from 0; used from one other thread
      */
     public RunResult measure(
-            Requests requests, IntFunction<Workload> workloads, Duration warmup, Duration measured)
+            RequestSettings settings,
+            IntFunction<Workload> workloads,
+            Duration warmup,
+            Duration duration)
             throws InterruptedException {
-        return run(requests, warmup, measured).measure(1, workloads);
+        return newRun(settings, warmup, duration).measure(1, workloads);
     }
 
     /**
      * Returns when no client has anything left to do.
      *
      * @param workloads what each client does, by its number from 0; used from one other thread
-     * @param look done meanwhile, ten times a second
+     * @param onPoll done meanwhile, ten times a second
      */
-    public void exhaust(Requests requests, IntFunction<Workload> workloads, Runnable look)
+    public void runToCompletion(
+            RequestSettings settings, IntFunction<Workload> workloads, Runnable onPoll)
             throws InterruptedException {
-        run(requests, Duration.ZERO, Duration.ofSeconds(1)).exhaust(workloads, look);
+        newRun(settings, Duration.ZERO, Duration.ofSeconds(1)).runToCompletion(workloads, onPoll);
     }
 
     /** The key that an operation's index stands for. */
@@ -58,14 +63,14 @@ public final class LoadGenerator {
         return RequestEncoder.key(bucket, index);
     }
 
-    private LoadRun run(Requests requests, Duration warmup, Duration measured) {
+    private LoadRun newRun(RequestSettings settings, Duration warmup, Duration duration) {
         LoadPlan plan =
                 new LoadPlan(
-                        requests.bucket(),
+                        settings.bucket(),
                         1,
-                        requests.valueBytes(),
+                        settings.valueBytes(),
                         warmup,
-                        measured,
+                        duration,
                         1,
                         TIMEOUT,
                         1,
@@ -74,12 +79,12 @@ public final class LoadGenerator {
                         0);
         Variant variant =
                 new Variant(
-                        requests.bucket(),
+                        settings.bucket(),
                         Mix.C,
                         KeyDistribution.Name.uniform,
-                        requests.clients(),
+                        settings.clients(),
                         0,
-                        requests.quorums());
-        return new LoadRun(plan, subject, variant, Contexts.keptElsewhere(), random.split());
+                        settings.quorums());
+        return new LoadRun(plan, servers, variant, ClientContexts.placeholder(), random.split());
     }
 }

@@ -10,7 +10,7 @@ import java.time.Duration;
  * @param keys the number of keys
  * @param valueBytes length of the values written
  * @param warmup the unmeasured time at the start of each run
- * @param measured the measured time of each run
+ * @param duration the measured time of each run
  * @param runs how often each variant is run
  * @param timeout the client's response timeout
  * @param threads the number of generator threads
@@ -23,7 +23,7 @@ public record LoadPlan(
         int keys,
         int valueBytes,
         Duration warmup,
-        Duration measured,
+        Duration duration,
         int runs,
         Duration timeout,
         int threads,
@@ -35,15 +35,15 @@ public record LoadPlan(
      * @throws IllegalArgumentException naming the setting that is out of range
      */
     public LoadPlan {
-        atLeast("keys", 1, keys);
-        atLeast("value-bytes", 0, valueBytes);
-        atLeast("warmup", 0, warmup.toMillis());
-        atLeast("seconds", 1, measured.toMillis());
-        atLeast("runs", 1, runs);
-        atLeast("patience-ms", 1, timeout.toMillis());
-        atLeast("threads", 1, threads);
-        atLeast("contexts", 1, contextsPerClient);
-        if (!Key.isBucket(bucket)) {
+        requireAtLeast("keys", 1, keys);
+        requireAtLeast("value-bytes", 0, valueBytes);
+        requireAtLeast("warmup", 0, warmup.toMillis());
+        requireAtLeast("seconds", 1, duration.toMillis());
+        requireAtLeast("runs", 1, runs);
+        requireAtLeast("patience-ms", 1, timeout.toMillis());
+        requireAtLeast("threads", 1, threads);
+        requireAtLeast("contexts", 1, contextsPerClient);
+        if (!Key.isClientBucket(bucket)) {
             throw new IllegalArgumentException(
                     "bucket '"
                             + bucket
@@ -54,13 +54,13 @@ public record LoadPlan(
     }
 
     /** The same, with runs of another length. */
-    public LoadPlan lasting(Duration otherWarmup, Duration otherMeasured) {
+    public LoadPlan withDurations(Duration newWarmup, Duration newDuration) {
         return new LoadPlan(
                 bucket,
                 keys,
                 valueBytes,
-                otherWarmup,
-                otherMeasured,
+                newWarmup,
+                newDuration,
                 runs,
                 timeout,
                 threads,
@@ -69,10 +69,10 @@ public record LoadPlan(
                 seed);
     }
 
-    private static void atLeast(String setting, long least, long given) {
-        if (given < least) {
+    private static void requireAtLeast(String setting, long min, long value) {
+        if (value < min) {
             throw new IllegalArgumentException(
-                    setting + " must be at least " + least + ", not " + given);
+                    setting + " must be at least " + min + ", not " + value);
         }
     }
 }

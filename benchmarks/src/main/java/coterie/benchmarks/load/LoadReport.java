@@ -1,7 +1,7 @@
 package coterie.benchmarks.load;
 
 import static coterie.benchmarks.harness.Formats.format;
-import static coterie.benchmarks.harness.Formats.number;
+import static coterie.benchmarks.harness.Formats.formatOrElse;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -30,10 +30,10 @@ public final class LoadReport {
         json
     }
 
-    private static final String LATENCY = "latency, ms";
+    private static final String LATENCY_HEADING = "latency, ms";
 
     /** The reads or the writes of a run or a summary. */
-    private record OfKind<T>(T source, Kind kind) {}
+    private record OperationRow<T>(T source, Kind kind) {}
 
     private final LoadPlan plan;
     private final List<RunResult> results;
@@ -61,29 +61,33 @@ public final class LoadReport {
         int width =
                 summaries.stream()
                         .mapToInt(row -> row.name().length())
-                        .reduce(LATENCY.length(), Math::max);
+                        .reduce(LATENCY_HEADING.length(), Math::max);
         out.println();
         new ResultTable<VariantSummary>()
                 .column("variant", -width, "%s", VariantSummary::name)
                 .column("ops/s", 10, "%,.0f", VariantSummary::perSecond)
                 .column("spread", 8, "%.1f%%", row -> 100 * row.spread())
-                .column("ratio", 8, "%.3f", this::ratio)
+                .column("ratio", 8, "%.3f", this::ratioToFirstVariant)
                 .column("server µs", 12, "%s", row -> micros(row.serverMicros()))
                 .column("client µs", 12, "%s", row -> micros(row.generatorMicros()))
                 .column("siblings", 10, "%.2f%%", row -> 100 * row.siblingShare())
-                .column("failures", 10, "%,d", VariantSummary::failed)
-                .text(summaries, out);
-        ResultTable<OfKind<VariantSummary>> latencies =
-                new ResultTable<OfKind<VariantSummary>>()
-                        .column(LATENCY, -width, "%s", row -> row.source().name())
+                .column("failures", 10, "%,d", VariantSummary::failureCount)
+                .printText(summaries, out);
+        ResultTable<OperationRow<VariantSummary>> latencies =
+                new ResultTable<OperationRow<VariantSummary>>()
+                        .column(LATENCY_HEADING, -width, "%s", row -> row.source().name())
                         .column("", -6, "%s", row -> label(row.kind()));
-        for (Percentile at : Percentile.REPORTED) {
+        for (Percentile percentile : Percentile.REPORTED) {
             latencies.column(
-                    at.name(), 10, "%.3f", row -> millis(row.source(), row.kind(), at.percent()));
+                    percentile.name(),
+                    10,
+                    "%.3f",
+                    row -> millis(row.source(), row.kind(), percentile.percent()));
         }
         out.println();
-        latencies.text(
-                byKind(summaries).filter(row -> has(row.source(), row.kind())).toList(), out);
+        latencies.printText(
+                byKind(summaries).filter(row -> hasOperations(row.source(), row.kind())).toList(),
+                out);
         summaries.forEach(row -> row.printFailures("", out));
     }
 
@@ -93,21 +97,21 @@ public final class LoadReport {
                 .column("variant", VariantSummary::name)
                 .column("operations/s", "%,.0f", VariantSummary::perSecond)
                 .column("spread", "%.0f %%", row -> 100 * row.spread())
-                .column("ratio", "%.2f", this::ratio)
+                .column("ratio", "%.2f", this::ratioToFirstVariant)
                 .column("server µs", row -> micros(row.serverMicros()))
                 .column("client µs", row -> micros(row.generatorMicros()))
                 .column("siblings", "%.1f %%", row -> 100 * row.siblingShare())
-                .column("failures", "%,d", VariantSummary::failed)
+                .column("failures", "%,d", VariantSummary::failureCount)
                 .column("read p50, p99, p99.9 ms", row -> latencies(row, Kind.READ))
                 .column("write p50, p99, p99.9 ms", row -> latencies(row, Kind.WRITE))
-                .markdown(summaries, out);
+                .printMarkdown(summaries, out);
         summaries.forEach(row -> row.printFailures("- ", out));
     }
 
     /** Prints a line for each run and kind of operation. */
     public void csv(PrintWriter out) {
-        ResultTable<OfKind<RunResult>> table =
-                new ResultTable<OfKind<RunResult>>()
+        ResultTable<OperationRow<RunResult>> table =
+                new ResultTable<OperationRow<RunResult>>()
                         .column("variant", row -> ResultTable.quoted(row.source().variant()))
                         .column("run", row -> row.source().run())
                         .column("operation", row -> label(row.kind()))
@@ -119,26 +123,29 @@ public final class LoadReport {
                                 row ->
                                         row.source().operations(row.kind())
                                                 / row.source().seconds());
-        for (Percentile at : Percentile.REPORTED) {
+        for (Percentile percentile : Percentile.REPORTED) {
             table.column(
-                    at.name() + "_us",
+                    percentile.name() + "_us",
                     "%.1f",
-                    row -> at.microsOf(row.source().tally().latencies(row.kind())));
+                    row -> percentile.microsOf(row.source().stats().latencies(row.kind())));
         }
         table.column(
                         "siblings",
-                        row -> row.kind() == Kind.READ ? row.source().tally().siblings() : 0)
+                        row ->
+                                row.kind() == Kind.READ
+                                        ? row.source().stats().readsWithSiblings()
+                                        : 0)
                 .column(
                         "absent",
-                        row -> row.kind() == Kind.READ ? row.source().tally().absent() : 0)
-                .column("run_failures", row -> row.source().tally().failed())
+                        row -> row.kind() == Kind.READ ? row.source().stats().readsNotFound() : 0)
+                .column("run_failures", row -> row.source().stats().failed())
                 .column(
                         "run_server_us_per_op",
-                        row -> number("%.2f", row.source().serverMicros(), ""))
+                        row -> formatOrElse("%.2f", row.source().serverMicros(), ""))
                 .column(
                         "run_client_us_per_op",
-                        row -> number("%.2f", row.source().generatorMicros(), ""))
-                .csv(byKind(results).toList(), out);
+                        row -> formatOrElse("%.2f", row.source().generatorMicros(), ""))
+                .printCsv(byKind(results).toList(), out);
     }
 
     /** The plan, every run, and each variant's medians. Latencies are in microseconds. */
@@ -149,7 +156,7 @@ public final class LoadReport {
                 .put("keys", plan.keys())
                 .put("valueBytes", plan.valueBytes())
                 .put("warmupMillis", plan.warmup().toMillis())
-                .put("measuredMillis", plan.measured().toMillis())
+                .put("measuredMillis", plan.duration().toMillis())
                 .put("runs", plan.runs())
                 .put("threads", plan.threads())
                 .put("sharedContexts", plan.sharedContexts())
@@ -161,30 +168,30 @@ public final class LoadReport {
                     .put("variant", summary.name())
                     .put("perSecond", summary.perSecond())
                     .put("spread", summary.spread())
-                    .put("ratio", ratio(summary))
-                    .put("serverMicrosPerOperation", orNull(summary.serverMicros()))
-                    .put("clientMicrosPerOperation", orNull(summary.generatorMicros()));
+                    .put("ratio", ratioToFirstVariant(summary))
+                    .put("serverMicrosPerOperation", nanToNull(summary.serverMicros()))
+                    .put("clientMicrosPerOperation", nanToNull(summary.generatorMicros()));
         }
         return document;
     }
 
     private static void json(RunResult result, ObjectNode run) {
-        OperationStats tally = result.tally();
+        OperationStats stats = result.stats();
         run.put("variant", result.variant())
                 .put("run", result.run())
                 .put("perSecond", result.throughput())
-                .put("serverMicrosPerOperation", orNull(result.serverMicros()))
-                .put("clientMicrosPerOperation", orNull(result.generatorMicros()));
+                .put("serverMicrosPerOperation", nanToNull(result.serverMicros()))
+                .put("clientMicrosPerOperation", nanToNull(result.generatorMicros()));
         for (Kind kind : Kind.values()) {
             ObjectNode node = run.putObject(label(kind)).put("operations", result.operations(kind));
-            Percentile.REPORTED.forEach(
-                    at -> node.put(at.name(), at.microsOf(tally.latencies(kind))));
+            Percentile.REPORTED.forEach(percentile ->
+                    node.put(percentile.name(), percentile.microsOf(stats.latencies(kind))));
         }
-        run.put("bytesRead", tally.bytesRead())
-                .put("siblings", tally.siblings())
-                .put("absent", tally.absent());
+        run.put("bytesRead", stats.bytesRead())
+                .put("siblings", stats.readsWithSiblings())
+                .put("absent", stats.readsNotFound());
         ObjectNode failures = run.putObject("failures");
-        tally.failures().forEach(failures::put);
+        stats.failures().forEach(failures::put);
     }
 
     /** The charts, by the suffixes of their file names. */
@@ -204,31 +211,32 @@ public final class LoadReport {
         return new BarChart(title, unit, "", variants, List.of(bars));
     }
 
-    private BarSeries bars(String label, ToDoubleFunction<RunResult> figure) {
-        return new BarSeries(label, summaries.stream().map(row -> row.reading(figure)).toList());
+    private BarSeries bars(String label, ToDoubleFunction<RunResult> metric) {
+        return new BarSeries(
+                label, summaries.stream().map(row -> row.medianWithRange(metric)).toList());
     }
 
-    private double ratio(VariantSummary summary) {
+    private double ratioToFirstVariant(VariantSummary summary) {
         return summary.ratioTo(summaries.getFirst());
     }
 
-    private static <T> Stream<OfKind<T>> byKind(List<T> sources) {
+    private static <T> Stream<OperationRow<T>> byKind(List<T> sources) {
         return sources.stream()
-                .flatMap(
-                        source -> Stream.of(Kind.values()).map(kind -> new OfKind<>(source, kind)));
+                .flatMap(source ->
+                        Stream.of(Kind.values()).map(kind -> new OperationRow<>(source, kind)));
     }
 
-    private static boolean has(VariantSummary summary, Kind kind) {
+    private static boolean hasOperations(VariantSummary summary, Kind kind) {
         return summary.median(run -> run.operations(kind)) > 0;
     }
 
     private static double millis(VariantSummary summary, Kind kind, double percent) {
-        return summary.median(run -> run.millis(kind, percent));
+        return summary.median(run -> run.percentileMillis(kind, percent));
     }
 
     private static String latencies(VariantSummary summary, Kind kind) {
         return DoubleStream.of(50, 99, 99.9)
-                .filter(_ -> has(summary, kind))
+                .filter(_ -> hasOperations(summary, kind))
                 .mapToObj(percent -> format("%.2f", millis(summary, kind, percent)))
                 .collect(Collectors.joining(", "));
     }
@@ -238,10 +246,10 @@ public final class LoadReport {
     }
 
     private static String micros(double micros) {
-        return number("%.1f", micros, "unknown");
+        return formatOrElse("%.1f", micros, "unknown");
     }
 
-    private static @Nullable Double orNull(double value) {
+    private static @Nullable Double nanToNull(double value) {
         return Double.isNaN(value) ? null : value;
     }
 }

@@ -23,15 +23,15 @@ final class LoadRun {
     private static final int POLLS_PER_SECOND = 10;
 
     /** Thousands of clients are made before the first request is due. */
-    private static final long LEAD_NANOS = 1_000_000_000;
+    private static final long START_DELAY_NANOS = 1_000_000_000;
 
     /** The CPU time that the servers and the generator used in the measurement window. */
-    private record Measured(Optional<Duration> servers, Optional<Duration> generator) {}
+    private record CpuUsage(Optional<Duration> servers, Optional<Duration> generator) {}
 
     private final LoadPlan plan;
-    private final SystemUnderTest subject;
+    private final SystemUnderTest servers;
     private final Variant variant;
-    private final Contexts contexts;
+    private final ClientContexts contexts;
     private final SplittableRandom random;
 
     /**
@@ -39,12 +39,12 @@ final class LoadRun {
      */
     LoadRun(
             LoadPlan plan,
-            SystemUnderTest subject,
+            SystemUnderTest servers,
             Variant variant,
-            Contexts contexts,
+            ClientContexts contexts,
             SplittableRandom random) {
         this.plan = plan;
-        this.subject = subject;
+        this.servers = servers;
         this.variant = variant;
         this.contexts = contexts;
         this.random = random;
@@ -56,7 +56,7 @@ final class LoadRun {
      * @param run its number, for the result
      */
     RunResult measure(int run) throws InterruptedException {
-        return measure(run, mixed());
+        return measure(run, mixedWorkloads());
     }
 
     /**
@@ -68,22 +68,23 @@ final class LoadRun {
         long start = System.nanoTime();
         long measuredFrom = start + plan.warmup().toNanos();
         MeasurementWindow window =
-                new MeasurementWindow(measuredFrom, measuredFrom + plan.measured().toNanos());
-        IntervalStats tallies = IntervalStats.whole(window, contexts.loaded());
+                new MeasurementWindow(measuredFrom, measuredFrom + plan.duration().toNanos());
+        IntervalStats intervalStats = IntervalStats.singleInterval(window, contexts.isPreloaded());
         List<ClientLoop> loops = new ArrayList<>();
         for (int thread = 0; thread < plan.threads(); thread++) {
-            IntervalStats own = IntervalStats.whole(window, contexts.loaded());
-            loops.add(loop(workloads, thread, arrivals(start, thread), window, own));
+            IntervalStats threadStats =
+                    IntervalStats.singleInterval(window, contexts.isPreloaded());
+            loops.add(newLoop(workloads, thread, arrivals(start, thread), window, threadStats));
         }
-        Measured measured = run(loops, window, tallies);
-        OperationStats tally = tallies.inOrder().getFirst();
+        CpuUsage cpuUsage = run(loops, window, intervalStats);
+        OperationStats stats = intervalStats.intervals().getFirst();
         return new RunResult(
                 variant.name(),
                 run,
-                plan.measured().toNanos() / NANOS_PER_SECOND,
-                tally,
-                perOperation(measured.servers(), tally),
-                perOperation(measured.generator(), tally));
+                plan.duration().toNanos() / NANOS_PER_SECOND,
+                stats,
+                microsPerOperation(cpuUsage.servers(), stats),
+                microsPerOperation(cpuUsage.generator(), stats));
     }
 
     /**
@@ -92,60 +93,72 @@ final class LoadRun {
      *
      * @return what was counted in each interval
      */
-    List<OperationStats> follow(RateProfile profile, Duration interval)
+    List<OperationStats> runProfile(RateProfile profile, Duration interval)
             throws InterruptedException {
-        IntFunction<Workload> workloads = mixed();
-        long start = System.nanoTime() + LEAD_NANOS;
-        MeasurementWindow window = new MeasurementWindow(start, start + profile.lasts().toNanos());
-        IntervalStats tallies = new IntervalStats(window, interval.toNanos(), contexts.loaded());
+        IntFunction<Workload> workloads = mixedWorkloads();
+        long start = System.nanoTime() + START_DELAY_NANOS;
+        MeasurementWindow window =
+                new MeasurementWindow(start, start + profile.totalDuration().toNanos());
+        IntervalStats intervalStats =
+                new IntervalStats(window, interval.toNanos(), contexts.isPreloaded());
         List<ClientLoop> loops = new ArrayList<>();
         for (int thread = 0; thread < plan.threads(); thread++) {
             ArrivalSchedule arrivals =
-                    new ArrivalSchedule.FixedRate(start, profile.sharedBy(plan.threads()));
-            IntervalStats own = new IntervalStats(window, interval.toNanos(), contexts.loaded());
-            loops.add(loop(workloads, thread, arrivals, window, own));
+                    new ArrivalSchedule.FixedRate(start, profile.dividedBy(plan.threads()));
+            IntervalStats threadStats =
+                    new IntervalStats(window, interval.toNanos(), contexts.isPreloaded());
+            loops.add(newLoop(workloads, thread, arrivals, window, threadStats));
         }
-        Measured _ = run(loops, window, tallies);
-        return tallies.inOrder();
+        CpuUsage _ = run(loops, window, intervalStats);
+        return intervalStats.intervals();
     }
 
     /** What each client does, by its number. */
-    private IntFunction<Workload> mixed() {
-        KeyDistribution keys = variant.distribution().over(plan.keys());
+    private IntFunction<Workload> mixedWorkloads() {
+        KeyDistribution keys = variant.distribution().create(plan.keys());
         return client ->
                 new MixedWorkload(
                         variant.mix(),
                         keys,
-                        plan.sharedContexts() ? contexts.shared() : contexts.of(client),
+                        plan.sharedContexts() ? contexts.shared() : contexts.forClient(client),
                         random.split());
     }
 
     /** Loads the keys; returns when all of them are loaded or given up. */
-    void load(PreloadWorkload loading, ProgressPrinter progress) throws InterruptedException {
-        exhaust(_ -> loading.share(), progress.every(POLLS_PER_SECOND, loading::status));
-        progress.line(loading.status());
+    void preload(PreloadWorkload workload, ProgressPrinter progress) throws InterruptedException {
+        runToCompletion(
+                _ -> workload.forClient(),
+                progress.printEveryNthCall(POLLS_PER_SECOND, workload::status));
+        progress.println(workload.status());
     }
 
     /**
      * Returns when no client has anything left to do.
      *
-     * @param look done meanwhile, {@link #POLLS_PER_SECOND} times a second
+     * @param onPoll done meanwhile, {@link #POLLS_PER_SECOND} times a second
      */
-    void exhaust(IntFunction<Workload> workloads, Runnable look) throws InterruptedException {
+    void runToCompletion(IntFunction<Workload> workloads, Runnable onPoll)
+            throws InterruptedException {
         long start = System.nanoTime();
-        MeasurementWindow endless = new MeasurementWindow(start, start + Long.MAX_VALUE / 2);
+        MeasurementWindow endlessWindow = new MeasurementWindow(start, start + Long.MAX_VALUE / 2);
         List<ClientLoop> loops = new ArrayList<>();
         for (int thread = 0; thread < plan.threads(); thread++) {
-            IntervalStats none = IntervalStats.whole(endless, true);
-            loops.add(loop(workloads, thread, new ArrivalSchedule.ClosedLoop(), endless, none));
+            IntervalStats unusedStats = IntervalStats.singleInterval(endlessWindow, true);
+            loops.add(
+                    newLoop(
+                            workloads,
+                            thread,
+                            new ArrivalSchedule.ClosedLoop(),
+                            endlessWindow,
+                            unusedStats));
         }
         try (ExecutorService threads = Executors.newFixedThreadPool(loops.size() + 1)) {
             List<Future<IntervalStats>> running = loops.stream().map(threads::submit).toList();
             while (!running.stream().allMatch(Future::isDone)) {
-                look.run();
+                onPoll.run();
                 TimeUnit.MILLISECONDS.sleep(1_000 / POLLS_PER_SECOND);
             }
-            running.forEach(LoadRun::joined);
+            running.forEach(LoadRun::awaitResult);
         }
     }
 
@@ -158,46 +171,49 @@ final class LoadRun {
         return new ArrivalSchedule.FixedRate(start + offset, rate);
     }
 
-    private ClientLoop loop(
+    private ClientLoop newLoop(
             IntFunction<Workload> workloads,
             int thread,
             ArrivalSchedule arrivals,
             MeasurementWindow window,
-            IntervalStats tallies) {
+            IntervalStats intervalStats) {
         PayloadGenerator values = new PayloadGenerator(plan.valueBytes(), random.split());
         LoadClient.Targets targets =
                 new LoadClient.Targets(
-                        subject.endpoints(),
+                        servers.endpoints(),
                         endpoint ->
-                                subject.protocol()
-                                        .begin(endpoint, plan.bucket(), variant.quorums(), values),
-                        subject.routing());
+                                servers.protocol()
+                                        .newCodec(
+                                                endpoint, plan.bucket(), variant.quorums(), values),
+                        servers.routing());
         List<LoadClient> clients = new ArrayList<>();
         for (int client = thread; client < variant.clients(); client += plan.threads()) {
             Workload workload = workloads.apply(client);
             clients.add(
                     new LoadClient(workload, targets, client, plan.valueBytes(), random.split()));
         }
-        return new ClientLoop(clients, arrivals, window, plan.timeout().toNanos(), tallies);
+        return new ClientLoop(clients, arrivals, window, plan.timeout().toNanos(), intervalStats);
     }
 
-    private Measured run(List<ClientLoop> loops, MeasurementWindow window, IntervalStats tallies)
+    private CpuUsage run(
+            List<ClientLoop> loops, MeasurementWindow window, IntervalStats intervalStats)
             throws InterruptedException {
         try (ExecutorService threads = Executors.newFixedThreadPool(loops.size())) {
             List<Future<IntervalStats>> running = loops.stream().map(threads::submit).toList();
-            CpuTime generator = CpuTime.ofThisProcess();
+            CpuTimeReader generator = CpuTimeReader.ofThisProcess();
             sleepUntil(window.startNanos());
-            Optional<Duration> serversBefore = subject.processes().used();
-            Optional<Duration> generatorBefore = generator.used();
+            Optional<Duration> serversBefore = servers.cpuTime().totalCpuTime();
+            Optional<Duration> generatorBefore = generator.totalCpuTime();
             sleepUntil(window.endNanos());
-            Optional<Duration> servers = between(serversBefore, subject.processes().used());
-            Optional<Duration> ours = between(generatorBefore, generator.used());
-            running.forEach(loop -> tallies.add(joined(loop)));
-            return new Measured(servers, ours);
+            Optional<Duration> serverCpu =
+                    difference(serversBefore, servers.cpuTime().totalCpuTime());
+            Optional<Duration> generatorCpu = difference(generatorBefore, generator.totalCpuTime());
+            running.forEach(loop -> intervalStats.add(awaitResult(loop)));
+            return new CpuUsage(serverCpu, generatorCpu);
         }
     }
 
-    private static IntervalStats joined(Future<IntervalStats> loop) {
+    private static IntervalStats awaitResult(Future<IntervalStats> loop) {
         try {
             return loop.get();
         } catch (ExecutionException e) {
@@ -212,13 +228,14 @@ final class LoadRun {
         TimeUnit.NANOSECONDS.sleep(nanos - System.nanoTime());
     }
 
-    private static Optional<Duration> between(Optional<Duration> before, Optional<Duration> after) {
+    private static Optional<Duration> difference(
+            Optional<Duration> before, Optional<Duration> after) {
         return before.flatMap(first -> after.map(last -> last.minus(first)));
     }
 
-    private static double perOperation(Optional<Duration> used, OperationStats tally) {
-        return used.isEmpty() || tally.succeeded() == 0
+    private static double microsPerOperation(Optional<Duration> used, OperationStats stats) {
+        return used.isEmpty() || stats.succeeded() == 0
                 ? Double.NaN
-                : used.get().toNanos() / NANOS_PER_MICRO / tally.succeeded();
+                : used.get().toNanos() / NANOS_PER_MICRO / stats.succeeded();
     }
 }

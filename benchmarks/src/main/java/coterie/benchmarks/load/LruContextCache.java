@@ -11,34 +11,34 @@ import org.jspecify.annotations.Nullable;
 final class LruContextCache implements ContextCache {
     private static final float LOAD_FACTOR = 0.75f;
 
-    private final @Nullable String[] loaded;
-    private final LinkedHashMap<Integer, String> held;
+    private final @Nullable String[] preloaded;
+    private final LinkedHashMap<Integer, String> cache;
 
     /**
-     * @param limit contexts held at most, at least 1
-     * @param loaded contexts by key index, from loading the keys; shared, not copied
+     * @param capacity contexts held at most, at least 1
+     * @param preloaded contexts by key index, from loading the keys; shared, not copied
      */
-    LruContextCache(int limit, @Nullable String[] loaded) {
-        this.loaded = loaded;
-        this.held =
+    LruContextCache(int capacity, @Nullable String[] preloaded) {
+        this.preloaded = preloaded;
+        this.cache =
                 new LinkedHashMap<>(16, LOAD_FACTOR, true) {
                     private static final long serialVersionUID = 1L;
 
                     @Override
                     protected boolean removeEldestEntry(Map.Entry<Integer, String> eldest) {
-                        return size() > limit;
+                        return size() > capacity;
                     }
                 };
     }
 
     @Override
-    public @Nullable String of(int key) {
-        String last = held.get(key);
-        return last != null ? last : loaded[key];
+    public @Nullable String get(int key) {
+        String cached = cache.get(key);
+        return cached != null ? cached : preloaded[key];
     }
 
     @Override
-    public void remember(int key, String context) {
-        held.put(key, context);
+    public void put(int key, String context) {
+        cache.put(key, context);
     }
 }

@@ -10,10 +10,10 @@ package coterie.benchmarks.load;
 record MeasurementWindow(long startNanos, long endNanos) {
 
     boolean contains(long nanos) {
-        return nanos - startNanos >= 0 && !over(nanos);
+        return nanos - startNanos >= 0 && !hasEndedAt(nanos);
     }
 
-    boolean over(long nanos) {
+    boolean hasEndedAt(long nanos) {
         return nanos - endNanos >= 0;
     }
 }

@@ -18,14 +18,14 @@ public enum Mix {
     /** Merging: each read is followed by a write of its key, with the context that was read. */
     M(1.00);
 
-    private final double readShare;
+    private final double readFraction;
 
-    Mix(double readShare) {
-        this.readShare = readShare;
+    Mix(double readFraction) {
+        this.readFraction = readFraction;
     }
 
     ClientOperation.Kind draw(RandomGenerator random) {
-        return random.nextDouble() < readShare
+        return random.nextDouble() < readFraction
                 ? ClientOperation.Kind.READ
                 : ClientOperation.Kind.WRITE;
     }

@@ -9,44 +9,48 @@ import org.jspecify.annotations.Nullable;
  */
 final class MixedWorkload implements Workload {
     private final Mix mix;
-    private final KeyDistribution keys;
+    private final KeyDistribution keyDistribution;
     private final ContextCache contexts;
     private final RandomGenerator random;
-    private @Nullable ClientOperation merge;
+    private @Nullable ClientOperation pendingMerge;
 
-    MixedWorkload(Mix mix, KeyDistribution keys, ContextCache contexts, RandomGenerator random) {
+    MixedWorkload(
+            Mix mix,
+            KeyDistribution keyDistribution,
+            ContextCache contexts,
+            RandomGenerator random) {
         this.mix = mix;
-        this.keys = keys;
+        this.keyDistribution = keyDistribution;
         this.contexts = contexts;
         this.random = random;
     }
 
     @Override
     public ClientOperation next() {
-        ClientOperation due = merge;
-        if (due != null) {
-            merge = null;
-            return due;
+        ClientOperation merge = pendingMerge;
+        if (merge != null) {
+            pendingMerge = null;
+            return merge;
         }
-        int key = keys.next(random);
+        int key = keyDistribution.next(random);
         return switch (mix.draw(random)) {
             case READ -> ClientOperation.read(key);
-            case WRITE -> ClientOperation.write(key, contexts.of(key));
+            case WRITE -> ClientOperation.write(key, contexts.get(key));
         };
     }
 
     @Override
-    public void answered(ClientOperation operation, ServerResponse answer) {
+    public void onResponse(ClientOperation operation, ServerResponse response) {
         if (mix == Mix.M
                 && operation.kind() == ClientOperation.Kind.READ
-                && (answer.ok() || answer.absent())) {
-            merge = ClientOperation.write(operation.key(), answer.context());
+                && (response.isSuccess() || response.isNotFound())) {
+            pendingMerge = ClientOperation.write(operation.key(), response.context());
         }
-        if (answer.context() != null) {
-            contexts.remember(operation.key(), answer.context());
+        if (response.context() != null) {
+            contexts.put(operation.key(), response.context());
         }
     }
 
     @Override
-    public void failed(ClientOperation operation) {}
+    public void onFailure(ClientOperation operation) {}
 }

@@ -18,25 +18,26 @@ record NodeThreads(List<Path> tasks) {
 
     /** Those that the process has now. */
     static NodeThreads of(long pid) {
-        try (Stream<Path> all = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
-            return new NodeThreads(all.filter(NodeThreads::isOfANode).toList());
+        try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
+            return new NodeThreads(entries.filter(NodeThreads::isNodeThread).toList());
         } catch (IOException _) {
             return NONE;
         }
     }
 
-    private static boolean isOfANode(Path task) {
+    private static boolean isNodeThread(Path task) {
         String name = read(task.resolve("comm"), "");
         return name.startsWith("vert.x-") || name.startsWith("shard-");
     }
 
     /** Those that have begun since the others were listed. */
-    NodeThreads since(NodeThreads earlier) {
-        return new NodeThreads(tasks.stream().filter(one -> !earlier.tasks.contains(one)).toList());
+    NodeThreads startedSince(NodeThreads earlier) {
+        return new NodeThreads(
+                tasks.stream().filter(task -> !earlier.tasks.contains(task)).toList());
     }
 
     /** The CPU time of those that have not ended. */
-    Duration used() {
+    Duration cpuTime() {
         return Duration.ofNanos(
                 tasks.stream()
                         .map(task -> read(task.resolve("schedstat"), "0").split(" ", 2)[0])
@@ -44,11 +45,11 @@ record NodeThreads(List<Path> tasks) {
                         .sum());
     }
 
-    private static String read(Path file, String ofEnded) {
+    private static String read(Path file, String valueIfExited) {
         try {
             return Files.readString(file);
         } catch (IOException _) {
-            return ofEnded;
+            return valueIfExited;
         }
     }
 }

@@ -19,8 +19,8 @@ public final class OperationStats {
     private final Histogram writes = histogram();
     private final Map<String, Long> failures = new TreeMap<>();
     private final boolean absentIsFailure;
-    private long siblings;
-    private long absent;
+    private long readsWithSiblings;
+    private long readsNotFound;
     private long bytesRead;
 
     /**
@@ -31,24 +31,24 @@ public final class OperationStats {
         this.absentIsFailure = absentIsFailure;
     }
 
-    void answered(ClientOperation operation, ServerResponse answer, long latencyNanos) {
-        boolean mayBeAbsent =
-                answer.absent()
+    void recordResponse(ClientOperation operation, ServerResponse response, long latencyNanos) {
+        boolean isAllowedMiss =
+                response.isNotFound()
                         && operation.kind() == ClientOperation.Kind.READ
                         && !absentIsFailure;
-        if (!answer.ok() && !mayBeAbsent) {
-            failed(answer.failureKind());
+        if (!response.isSuccess() && !isAllowedMiss) {
+            recordFailure(response.failureKind());
             return;
         }
         latencies(operation.kind()).recordValue(Math.clamp(latencyNanos, 0, ONE_HOUR));
         if (operation.kind() == ClientOperation.Kind.READ) {
-            siblings += answer.siblings() ? 1 : 0;
-            absent += mayBeAbsent ? 1 : 0;
-            bytesRead += answer.bodyBytes();
+            readsWithSiblings += response.hasSiblings() ? 1 : 0;
+            readsNotFound += isAllowedMiss ? 1 : 0;
+            bytesRead += response.bodyBytes();
         }
     }
 
-    void failed(String kind) {
+    void recordFailure(String kind) {
         failures.merge(kind, 1L, Long::sum);
     }
 
@@ -58,40 +58,40 @@ public final class OperationStats {
      *
      * @param kind of those failures
      */
-    public OperationStats within(Duration timeout, String kind) {
-        OperationStats patient = new OperationStats(absentIsFailure);
-        patient.add(this);
-        long late = 0;
-        for (Histogram latencies : List.of(patient.reads, patient.writes)) {
-            late += cut(latencies, timeout.toNanos());
+    public OperationStats withTimeout(Duration timeout, String kind) {
+        OperationStats copy = new OperationStats(absentIsFailure);
+        copy.add(this);
+        long timedOut = 0;
+        for (Histogram latencies : List.of(copy.reads, copy.writes)) {
+            timedOut += removeAbove(latencies, timeout.toNanos());
         }
-        if (late > 0) {
-            patient.failures.merge(kind, late, Long::sum);
+        if (timedOut > 0) {
+            copy.failures.merge(kind, timedOut, Long::sum);
         }
-        return patient;
+        return copy;
     }
 
     /** Takes out what took longer, and says how many those were. */
-    private static long cut(Histogram latencies, long maxNanos) {
-        Histogram late = latencies.copy();
-        late.reset();
+    private static long removeAbove(Histogram latencies, long maxNanos) {
+        Histogram removed = latencies.copy();
+        removed.reset();
         for (HistogramIterationValue value : latencies.recordedValues()) {
             if (value.getValueIteratedTo() > maxNanos) {
-                late.recordValueWithCount(
+                removed.recordValueWithCount(
                         value.getValueIteratedTo(), value.getCountAtValueIteratedTo());
             }
         }
-        latencies.subtract(late);
-        return late.getTotalCount();
+        latencies.subtract(removed);
+        return removed.getTotalCount();
     }
 
     /** Adds what another thread, which has ended, counted. */
     void add(OperationStats other) {
         reads.add(other.reads);
         writes.add(other.writes);
-        other.failures.forEach((kind, times) -> failures.merge(kind, times, Long::sum));
-        siblings += other.siblings;
-        absent += other.absent;
+        other.failures.forEach((kind, count) -> failures.merge(kind, count, Long::sum));
+        readsWithSiblings += other.readsWithSiblings;
+        readsNotFound += other.readsNotFound;
         bytesRead += other.bytesRead;
     }
 
@@ -105,9 +105,9 @@ public final class OperationStats {
 
     /** Those of reads and writes together. */
     public Histogram latencies() {
-        Histogram all = reads.copy();
-        all.add(writes);
-        return all;
+        Histogram combined = reads.copy();
+        combined.add(writes);
+        return combined;
     }
 
     /** Operations that succeeded. */
@@ -126,13 +126,13 @@ public final class OperationStats {
     }
 
     /** Reads that were answered with siblings. */
-    public long siblings() {
-        return siblings;
+    public long readsWithSiblings() {
+        return readsWithSiblings;
     }
 
     /** Reads of keys that need not have had a value. */
-    long absent() {
-        return absent;
+    long readsNotFound() {
+        return readsNotFound;
     }
 
     /** Bytes of the bodies of the successful reads. */

@@ -10,21 +10,21 @@ public final class PayloadGenerator {
     /** The length of each key. */
     public static final int KEY_BYTES = 13;
 
-    private static final byte[] KEY_START = "key".getBytes(US_ASCII);
+    private static final byte[] KEY_PREFIX = "key".getBytes(US_ASCII);
 
     /**
      * Values are windows of a random block, which is too long for a store's compression to find
      * repeats in it.
      */
-    private static final int WINDOWS = 1 << 20;
+    private static final int OFFSET_RANGE = 1 << 20;
 
     private final byte[] block;
     private final int length;
-    private int window;
+    private int offset;
 
     public PayloadGenerator(int length, RandomGenerator random) {
         this.length = length;
-        block = new byte[length + WINDOWS];
+        block = new byte[length + OFFSET_RANGE];
         random.nextBytes(block);
     }
 
@@ -35,18 +35,18 @@ public final class PayloadGenerator {
 
     /** Writes another value each time. */
     public void putNext(ByteBuffer request) {
-        window = (window + (length | 1)) % WINDOWS;
-        request.put(block, window, length);
+        offset = (offset + (length | 1)) % OFFSET_RANGE;
+        request.put(block, offset, length);
     }
 
     /** Writes the key of the given index. */
     public static void putKey(int index, ByteBuffer request) {
         int end = request.position() + KEY_BYTES;
-        request.put(KEY_START);
-        int rest = index;
-        for (int at = end - 1; at >= request.position(); at--) {
-            request.put(at, (byte) ('0' + rest % 10));
-            rest /= 10;
+        request.put(KEY_PREFIX);
+        int remainingDigits = index;
+        for (int position = end - 1; position >= request.position(); position--) {
+            request.put(position, (byte) ('0' + remainingDigits % 10));
+            remainingDigits /= 10;
         }
         request.position(end);
     }

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
  */
 public final class PreloadOrder {
     /** So many partitions are loaded at the same time, that every shard has work. */
-    private static final int TOGETHER = 4;
+    private static final int PARTITIONS_PER_GROUP = 4;
 
     private static final int INDEX_BITS = 24;
 
@@ -37,9 +37,12 @@ public final class PreloadOrder {
                         .parallel()
                         .mapToLong(index -> {
                             long hash = LoadGenerator.key(bucket, index).hash();
-                            long group = partitioner.of(hash).value() / TOGETHER;
-                            long within = hash << partitionBits >>> (GROUP_BITS + INDEX_BITS);
-                            return group << (Long.SIZE - GROUP_BITS) | within << INDEX_BITS | index;
+                            long group = partitioner.of(hash).value() / PARTITIONS_PER_GROUP;
+                            long hashInPartition =
+                                    hash << partitionBits >>> (GROUP_BITS + INDEX_BITS);
+                            return group << (Long.SIZE - GROUP_BITS)
+                                    | hashInPartition << INDEX_BITS
+                                    | index;
                         })
                         .toArray();
         // Groups are fewer than half of what their bits could say, so no number is negative.
@@ -52,7 +55,7 @@ public final class PreloadOrder {
     }
 
     /** The index of the key that is loaded at a place, from 0. */
-    public int at(int place) {
-        return (int) (sorted[place] & (MAX_KEYS - 1));
+    public int keyAt(int position) {
+        return (int) (sorted[position] & (MAX_KEYS - 1));
     }
 }

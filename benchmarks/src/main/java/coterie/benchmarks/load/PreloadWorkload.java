@@ -22,110 +22,116 @@ public final class PreloadWorkload {
 
     private final int keys;
     private final IntUnaryOperator order;
-    private final boolean fresh;
+    private final boolean isBucketEmpty;
     private final int siblings;
-    private final Predicate<ServerResponse> isKept;
+    private final Predicate<ServerResponse> isAlreadyLoaded;
     private final ObjIntConsumer<ServerResponse> onLoaded;
     private final AtomicInteger nextKey = new AtomicInteger();
-    private final AtomicInteger loaded = new AtomicInteger();
-    private final AtomicInteger givenUp = new AtomicInteger();
+    private final AtomicInteger loadedKeys = new AtomicInteger();
+    private final AtomicInteger failedKeys = new AtomicInteger();
 
     /**
      * @param order maps a position to the index of the key that is loaded there
-     * @param fresh whether no key can hold a value yet, so that none need be read first
+     * @param isBucketEmpty whether no key can hold a value yet, so that none need be read first
      * @param siblings how many concurrent values each key gets
-     * @param isKept whether a read shows that its key needs no write
+     * @param isAlreadyLoaded whether a read shows that its key needs no write
      * @param onLoaded receives the last response for each key, and the key's index
      */
     private PreloadWorkload(
             int keys,
             IntUnaryOperator order,
-            boolean fresh,
+            boolean isBucketEmpty,
             int siblings,
-            Predicate<ServerResponse> isKept,
+            Predicate<ServerResponse> isAlreadyLoaded,
             ObjIntConsumer<ServerResponse> onLoaded) {
         this.keys = keys;
         this.order = order;
-        this.fresh = fresh;
+        this.isBucketEmpty = isBucketEmpty;
         this.siblings = siblings;
-        this.isKept = isKept;
+        this.isAlreadyLoaded = isAlreadyLoaded;
         this.onLoaded = onLoaded;
     }
 
     /** Loads one value for each key, and stores the key's context at its index in the array. */
     static PreloadWorkload ofValues(
-            @Nullable String[] contexts, int valueBytes, boolean fresh, IntUnaryOperator order) {
-        Predicate<ServerResponse> isKept =
+            @Nullable String[] contexts,
+            int valueBytes,
+            boolean isBucketEmpty,
+            IntUnaryOperator order) {
+        Predicate<ServerResponse> isAlreadyLoaded =
                 read -> read.status() == 200 && read.bodyBytes() == valueBytes;
-        ObjIntConsumer<ServerResponse> remember = (answer, key) -> contexts[key] = answer.context();
-        return new PreloadWorkload(contexts.length, order, fresh, 1, isKept, remember);
+        ObjIntConsumer<ServerResponse> storeContext =
+                (response, key) -> contexts[key] = response.context();
+        return new PreloadWorkload(
+                contexts.length, order, isBucketEmpty, 1, isAlreadyLoaded, storeContext);
     }
 
     /** Loads siblings into an empty bucket. Whatever a failed write left is replaced. */
     public static PreloadWorkload ofSiblings(
             PreloadOrder order, int siblings, ObjIntConsumer<ServerResponse> onLoaded) {
-        return new PreloadWorkload(order.keys(), order::at, true, siblings, _ -> false, onLoaded);
+        return new PreloadWorkload(
+                order.keys(), order::keyAt, true, siblings, _ -> false, onLoaded);
     }
 
     /** A progress message. */
     String status() {
-        String failed = givenUp() > 0 ? ", gave up " + givenUp() : "";
-        return format("loaded %,d of %,d keys%s", loaded(), keys, failed);
+        String failed = failedKeys() > 0 ? ", gave up " + failedKeys() : "";
+        return format("loaded %,d of %,d keys%s", loadedKeys(), keys, failed);
     }
 
     /** Keys that hold a value by now. */
-    public int loaded() {
-        return loaded.get();
+    public int loadedKeys() {
+        return loadedKeys.get();
     }
 
-    public int givenUp() {
-        return givenUp.get();
+    public int failedKeys() {
+        return failedKeys.get();
     }
 
     /** What one client does. */
-    public Workload share() {
-        return new Share();
+    public Workload forClient() {
+        return new ClientWorkload();
     }
 
-    private final class Share implements Workload {
+    private final class ClientWorkload implements Workload {
         private @Nullable ClientOperation pending;
         private int attempts;
-        private int written;
+        private int siblingsWritten;
 
         @Override
         public @Nullable ClientOperation next() {
             if (pending == null) {
-                int place = nextKey.getAndIncrement();
-                pending = place < keys ? first(order.applyAsInt(place)) : null;
+                int position = nextKey.getAndIncrement();
+                pending = position < keys ? firstOperation(order.applyAsInt(position)) : null;
                 attempts = 0;
-                written = 0;
+                siblingsWritten = 0;
             }
             return pending;
         }
 
-        private ClientOperation first(int key) {
-            return fresh ? ClientOperation.write(key, null) : ClientOperation.read(key);
+        private ClientOperation firstOperation(int key) {
+            return isBucketEmpty ? ClientOperation.write(key, null) : ClientOperation.read(key);
         }
 
         @Override
-        public void answered(ClientOperation operation, ServerResponse answer) {
+        public void onResponse(ClientOperation operation, ServerResponse response) {
             int key = operation.key();
             switch (operation.kind()) {
                 case READ -> {
-                    if (isKept.test(answer)) {
-                        done(key, answer);
-                    } else if (answer.ok() || answer.absent()) {
-                        written = 0;
-                        pending = ClientOperation.write(key, answer.context());
+                    if (isAlreadyLoaded.test(response)) {
+                        markLoaded(key, response);
+                    } else if (response.isSuccess() || response.isNotFound()) {
+                        siblingsWritten = 0;
+                        pending = ClientOperation.write(key, response.context());
                     } else {
-                        failed(operation);
+                        onFailure(operation);
                     }
                 }
                 case WRITE -> {
-                    if (!answer.ok()) {
-                        failed(operation);
-                    } else if (++written == siblings) {
-                        done(key, answer);
+                    if (!response.isSuccess()) {
+                        onFailure(operation);
+                    } else if (++siblingsWritten == siblings) {
+                        markLoaded(key, response);
                     } else {
                         pending = ClientOperation.write(key, null);
                     }
@@ -133,20 +139,20 @@ public final class PreloadWorkload {
             }
         }
 
-        private void done(int key, ServerResponse answer) {
-            onLoaded.accept(answer, key);
-            loaded.incrementAndGet();
+        private void markLoaded(int key, ServerResponse response) {
+            onLoaded.accept(response, key);
+            loadedKeys.incrementAndGet();
             pending = null;
         }
 
         /** Reads again, since a write whose outcome is unknown may have become a value. */
         @Override
-        public void failed(ClientOperation operation) {
+        public void onFailure(ClientOperation operation) {
             attempts++;
             if (attempts < MAX_ATTEMPTS) {
                 pending = ClientOperation.read(operation.key());
             } else {
-                givenUp.incrementAndGet();
+                failedKeys.incrementAndGet();
                 pending = null;
             }
         }

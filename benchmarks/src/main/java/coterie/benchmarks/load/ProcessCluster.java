@@ -37,7 +37,7 @@ public final class ProcessCluster implements AutoCloseable {
     private final List<Process> processes = new CopyOnWriteArrayList<>();
 
     private final List<ProcessBuilder> commands = new ArrayList<>();
-    private final Thread hook = new Thread(this::destroy, "end-nodes");
+    private final Thread shutdownHook = new Thread(this::destroy, "end-nodes");
     private List<Integer> ports = List.of();
     private List<Endpoint> endpoints = List.of();
     private boolean isDev;
@@ -52,29 +52,30 @@ public final class ProcessCluster implements AutoCloseable {
     public ProcessCluster(List<String> launcher) throws IOException {
         this.launcher = launcher;
         this.directory = TempDirectory.create();
-        Runtime.getRuntime().addShutdownHook(hook);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
     /** Starts one {@code coterie serve} process for each node, on free ports. */
     public ProcessCluster startServe(int nodes, List<String> settings) throws IOException {
         return start(() -> {
             // The stored cluster metadata names the peer ports, so a restart keeps them.
-            ports = ports.isEmpty() ? Ports.free(2 * nodes) : ports;
+            ports = ports.isEmpty() ? Ports.findFree(2 * nodes) : ports;
             String members =
                     IntStream.range(0, nodes)
-                            .mapToObj(node -> id(node) + "=" + HOST + ":" + ports.get(nodes + node))
+                            .mapToObj(node ->
+                                    nodeId(node) + "=" + HOST + ":" + ports.get(nodes + node))
                             .collect(Collectors.joining(","));
             for (int node = 0; node < nodes; node++) {
                 ProcessBuilder serve =
-                        coterie(
+                        coterieCommand(
                                 settings,
                                 "serve",
-                                "--id=" + id(node),
+                                "--id=" + nodeId(node),
                                 "--data=" + directory(node),
                                 "--http=" + HOST + ":" + ports.get(node),
                                 "--peer=" + HOST + ":" + ports.get(nodes + node),
                                 "--cluster=" + members);
-                launch(serve.redirectError(Redirect.appendTo(log(node).toFile())));
+                launch(serve.redirectError(Redirect.appendTo(logFile(node).toFile())));
             }
             for (int node = 0; node < nodes; node++) {
                 awaitNode(node);
@@ -87,8 +88,8 @@ public final class ProcessCluster implements AutoCloseable {
         Process process = processes.get(node);
         if (awaitLine(process, "ready ") == null) {
             String status = "with status " + process.onExit().join().exitValue();
-            String log = Files.readString(log(node)).strip();
-            throw new IOException("node " + id(node) + " has ended " + status + ": " + log);
+            String log = Files.readString(logFile(node)).strip();
+            throw new IOException("node " + nodeId(node) + " has ended " + status + ": " + log);
         }
     }
 
@@ -105,7 +106,7 @@ public final class ProcessCluster implements AutoCloseable {
             throws IOException {
         isDev = true;
         ProcessBuilder dev =
-                coterie(
+                coterieCommand(
                         settings,
                         "dev",
                         "--nodes=" + nodes,
@@ -118,28 +119,28 @@ public final class ProcessCluster implements AutoCloseable {
                 .merge(
                         "COTERIE_JAVA_OPTS",
                         String.join(" ", jvmFlags),
-                        (given, ours) -> ours + " " + given);
+                        (inherited, added) -> added + " " + inherited);
         return start(() -> {
             launch(dev.redirectError(Redirect.INHERIT));
-            awaitDev("ready ");
+            awaitDevOutput("ready ");
             return IntStream.range(httpPort, httpPort + nodes).boxed().toList();
         });
     }
 
     /** Sends a command to the console of {@code coterie dev}, and waits for its confirmation. */
-    void console(String command, String confirmation) throws IOException {
+    void runConsoleCommand(String command, String confirmation) throws IOException {
         send(processes.getFirst(), command);
-        awaitDev(confirmation);
+        awaitDevOutput(confirmation);
     }
 
-    private void awaitDev(String prefix) throws IOException {
+    private void awaitDevOutput(String prefix) throws IOException {
         if (awaitLine(processes.getFirst(), prefix) == null) {
             throw new IOException("the cluster has ended");
         }
     }
 
     /** Starts a {@link BareServer} with the same JDK and class path as this process. */
-    public ProcessCluster startBare(int bodyBytes, int eventLoops, List<String> jvmFlags)
+    public ProcessCluster startBareServer(int bodyBytes, int eventLoops, List<String> jvmFlags)
             throws IOException {
         isBare = true;
         List<String> command = new ArrayList<>();
@@ -173,7 +174,7 @@ public final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    private ProcessBuilder coterie(List<String> settings, String... arguments) {
+    private ProcessBuilder coterieCommand(List<String> settings, String... arguments) {
         return new ProcessBuilder(
                 Stream.of(launcher, List.of(arguments), settings).flatMap(List::stream).toList());
     }
@@ -205,12 +206,12 @@ public final class ProcessCluster implements AutoCloseable {
         new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true).println(line);
     }
 
-    static String id(int node) {
+    static String nodeId(int node) {
         return "n" + (node + 1);
     }
 
-    private Path log(int node) {
-        return directory().resolve(id(node) + ".log");
+    private Path logFile(int node) {
+        return directory().resolve(nodeId(node) + ".log");
     }
 
     public Path directory() {
@@ -219,7 +220,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** The data directory of one node. */
     public Path directory(int node) {
-        return directory().resolve(id(node));
+        return directory().resolve(nodeId(node));
     }
 
     /** The processes, in the order in which they started. */
@@ -232,34 +233,35 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     /** The CPU time of the processes that are running now. */
-    public CpuTime cpuTime() {
-        return new CpuTime(processes.stream().filter(Process::isAlive).map(Process::pid).toList());
+    public CpuTimeReader cpuTime() {
+        return new CpuTimeReader(
+                processes.stream().filter(Process::isAlive).map(Process::pid).toList());
     }
 
     /** Spreads clients evenly over all nodes. */
-    public SystemUnderTest subject() {
-        return firstOf(endpoints.size());
+    public SystemUnderTest allNodes() {
+        return firstNodes(endpoints.size());
     }
 
     /** Spreads clients over the first nodes only. CPU time is still that of all processes. */
-    public SystemUnderTest firstOf(int nodes) {
+    public SystemUnderTest firstNodes(int nodes) {
         return new SystemUnderTest(
-                endpoints.subList(0, nodes), new Routing.Spread(nodes), cpuTime());
+                endpoints.subList(0, nodes), new Routing.PerClient(nodes), cpuTime());
     }
 
     /** Sends each request to a replica of its key. */
-    public SystemUnderTest holders(String bucket, int keys)
+    public SystemUnderTest routedToReplicas(String bucket, int keys)
             throws IOException, InterruptedException {
-        try (AdminProbe view = new AdminProbe(endpoints)) {
-            return new SystemUnderTest(endpoints, view.holders(bucket, keys), cpuTime());
+        try (AdminProbe probe = new AdminProbe(endpoints)) {
+            return new SystemUnderTest(endpoints, probe.replicaRouting(bucket, keys), cpuTime());
         }
     }
 
     /** Sets a bucket's properties, given as JSON. */
-    public void setBucket(String bucket, String properties)
+    public void setBucketProperties(String bucket, String properties)
             throws IOException, InterruptedException {
-        try (AdminProbe view = new AdminProbe(endpoints)) {
-            view.put(endpoints.getFirst(), "/v1/buckets/" + bucket, properties);
+        try (AdminProbe probe = new AdminProbe(endpoints)) {
+            probe.put(endpoints.getFirst(), "/v1/buckets/" + bucket, properties);
         }
     }
 
@@ -282,12 +284,12 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Starts a killed {@code serve} process again, and waits until it is ready. */
     public void restart(int node) throws IOException {
-        relaunch(node);
+        restartWithoutWaiting(node);
         awaitNode(node);
     }
 
     /** Starts a killed process again without waiting. */
-    public void relaunch(int process) throws IOException {
+    public void restartWithoutWaiting(int process) throws IOException {
         processes.set(process, commands.get(process).start());
     }
 
@@ -328,7 +330,7 @@ public final class ProcessCluster implements AutoCloseable {
         }
         destroy();
         try {
-            Runtime.getRuntime().removeShutdownHook(hook);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException e) {
             // The JVM is already exiting, and the hook finds nothing left to do.
         }

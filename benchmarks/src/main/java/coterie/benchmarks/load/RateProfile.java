@@ -7,17 +7,17 @@ import java.util.List;
  * An open-loop load as a sequence of request rates, each with a duration.
  *
  * @param steps at least one, in order
- * @param lateness how long a request may wait for an idle client; after that it is dropped, and
+ * @param maxDelay how long a request may wait for an idle client; after that it is dropped, and
  *     counts as a failure at the time when it was due
  */
-public record RateProfile(List<Step> steps, Duration lateness) {
+public record RateProfile(List<Step> steps, Duration maxDelay) {
 
     /**
      * One rate.
      *
      * @param perSecond requests per second, above 0
      */
-    public record Step(Duration lasts, double perSecond) {
+    public record Step(Duration duration, double perSecond) {
         /**
          * @throws IllegalArgumentException if the rate is not above 0
          */
@@ -40,21 +40,21 @@ public record RateProfile(List<Step> steps, Duration lateness) {
 
     /** One rate for ever, and timeout without end. */
     static RateProfile constant(double perSecond) {
-        Duration ever = Duration.ofNanos(Long.MAX_VALUE / 2);
-        return new RateProfile(List.of(new Step(ever, perSecond)), ever);
+        Duration forever = Duration.ofNanos(Long.MAX_VALUE / 2);
+        return new RateProfile(List.of(new Step(forever, perSecond)), forever);
     }
 
     /** How long all steps last. */
-    public Duration lasts() {
-        return steps.stream().map(Step::lasts).reduce(Duration.ZERO, Duration::plus);
+    public Duration totalDuration() {
+        return steps.stream().map(Step::duration).reduce(Duration.ZERO, Duration::plus);
     }
 
     /** The same for one of several loops that share the load. */
-    RateProfile sharedBy(int loops) {
+    RateProfile dividedBy(int loops) {
         return new RateProfile(
                 steps.stream()
-                        .map(step -> new Step(step.lasts(), step.perSecond() / loops))
+                        .map(step -> new Step(step.duration(), step.perSecond() / loops))
                         .toList(),
-                lateness);
+                maxDelay);
     }
 }

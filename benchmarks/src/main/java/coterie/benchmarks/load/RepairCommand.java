@@ -42,7 +42,7 @@ public final class RepairCommand extends BenchmarkCommand {
             defaultValue = "ANTI_ENTROPY,HANDOFF,REBUILD,REFILL",
             description =
                     "The kind of repair: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
-    private List<RepairWork> works = List.of();
+    private List<RepairWork> repairKinds = List.of();
 
     @Option(
             names = "--away",
@@ -52,7 +52,7 @@ public final class RepairCommand extends BenchmarkCommand {
                     "How long clients write, at --rate or else at full speed, while the target of the"
                             + " hints is down."
                             + " Default: ${DEFAULT-VALUE}.")
-    private double awaySeconds;
+    private double downtimeSeconds;
 
     @Option(
             names = "--jit-warmup",
@@ -66,7 +66,7 @@ public final class RepairCommand extends BenchmarkCommand {
     @Option(
             names = "--staying",
             description = "Exclude the threads of the restarted node from 'server µs'. Linux only.")
-    private boolean countsStaying;
+    private boolean excludesRestartedNode;
 
     @Option(
             names = "--http-port",
@@ -83,7 +83,7 @@ public final class RepairCommand extends BenchmarkCommand {
     @Override
     protected int run() throws InterruptedException {
         List<Variant> variants = variantOptions.variants();
-        if (variants.size() > 1 || works.contains(RepairWork.QUIET)) {
+        if (variants.size() > 1 || repairKinds.contains(RepairWork.QUIET)) {
             throw new IllegalArgumentException(
                     "the quiet run is what all are compared with, and there is nothing else to"
                             + " compare");
@@ -95,14 +95,16 @@ public final class RepairCommand extends BenchmarkCommand {
         LoadPlan plan = planOptions.plan();
         ProgressPrinter progress = new ProgressPrinter(err());
         try (ProcessCluster cluster =
-                        new ProcessCluster(launcher.words())
+                        new ProcessCluster(launcher.command())
                                 .startDev(3, httpPort, List.of(), List.of());
-                AdminProbe view = new AdminProbe(cluster.endpoints())) {
-            RepairDriver conductor = new RepairDriver(cluster, view);
-            SystemUnderTest staying =
-                    countsStaying ? conductor.stayingAlone() : conductor.staying();
-            Session session = new Session(plan, variants.getFirst(), staying, conductor);
-            if (!session.load(progress)) {
+                AdminProbe probe = new AdminProbe(cluster.endpoints())) {
+            RepairDriver driver = new RepairDriver(cluster, probe);
+            SystemUnderTest stableNodes =
+                    excludesRestartedNode
+                            ? driver.stableNodesExcludingLastNodeCpu()
+                            : driver.stableNodes();
+            Session session = new Session(plan, variants.getFirst(), stableNodes, driver);
+            if (!session.preload(progress)) {
                 return fail("some keys could not be loaded");
             }
             new RepairImpact(session.measure(progress)).print(out(), err());
@@ -116,36 +118,39 @@ public final class RepairCommand extends BenchmarkCommand {
     private final class Session {
         private final LoadPlan plan;
         private final Variant variant;
-        private final SystemUnderTest staying;
-        private final RepairDriver conductor;
-        private final Contexts contexts;
+        private final SystemUnderTest stableNodes;
+        private final RepairDriver driver;
+        private final ClientContexts contexts;
         private final SplittableRandom random;
 
-        Session(LoadPlan plan, Variant variant, SystemUnderTest staying, RepairDriver conductor) {
+        Session(LoadPlan plan, Variant variant, SystemUnderTest stableNodes, RepairDriver driver) {
             this.plan = plan;
             this.variant = variant;
-            this.staying = staying;
-            this.conductor = conductor;
-            this.contexts = new Contexts(plan.keys(), plan.contextsPerClient());
+            this.stableNodes = stableNodes;
+            this.driver = driver;
+            this.contexts = new ClientContexts(plan.keys(), plan.contextsPerClient());
             this.random = new SplittableRandom(plan.seed());
         }
 
-        boolean load(ProgressPrinter progress) throws InterruptedException {
-            LoadBenchmark.Trial trial = new LoadBenchmark.Trial(variant, staying, contexts);
-            return new LoadBenchmark(plan, progress).load(trial);
+        boolean preload(ProgressPrinter progress) throws InterruptedException {
+            LoadBenchmark.Trial trial = new LoadBenchmark.Trial(variant, stableNodes, contexts);
+            return new LoadBenchmark(plan, progress).preload(trial);
         }
 
         List<RepairImpact.Run> measure(ProgressPrinter progress)
                 throws IOException, InterruptedException {
             if (jitWarmupSeconds > 0) {
-                progress.line("warming up");
+                progress.println("warming up");
                 RunResult _ =
-                        loadRun(plan.lasting(Duration.ZERO, duration(jitWarmupSeconds)), variant)
+                        loadRun(
+                                        plan.withDurations(
+                                                Duration.ZERO, duration(jitWarmupSeconds)),
+                                        variant)
                                 .measure(0);
             }
             List<RepairImpact.Run> runs = new ArrayList<>();
             for (int run = 1; run <= plan.runs(); run++) {
-                for (RepairWork work : works) {
+                for (RepairWork work : repairKinds) {
                     runs.add(measure(RepairWork.QUIET, run, progress));
                     runs.add(measure(work, run, progress));
                 }
@@ -156,29 +161,30 @@ public final class RepairCommand extends BenchmarkCommand {
 
         private RepairImpact.Run measure(RepairWork work, int run, ProgressPrinter progress)
                 throws IOException, InterruptedException {
-            progress.begins(work.toString(), run, plan.runs());
-            conductor.settle();
-            conductor.prepare(work);
+            progress.announceRun(work.toString(), run, plan.runs());
+            driver.awaitIdle();
+            driver.prepare(work);
             if (work == RepairWork.HANDOFF) {
-                writeWhileAway();
+                writeWhileNodeIsDown();
             }
             long start = System.nanoTime();
-            long from = start + plan.warmup().toNanos();
+            long windowStart = start + plan.warmup().toNanos();
             MeasurementWindow window =
-                    new MeasurementWindow(from, from + plan.measured().toNanos());
+                    new MeasurementWindow(windowStart, windowStart + plan.duration().toNanos());
             try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-                Future<RepairDriver.Seen> seen =
-                        thread.submit(
-                                () -> conductor.conduct(work, start + (from - start) / 2, window));
+                Future<RepairDriver.RepairActivity> activity =
+                        thread.submit(() ->
+                                driver.triggerAndObserve(
+                                        work, start + (windowStart - start) / 2, window));
                 RunResult result = loadRun(plan, variant).measure(run);
-                return new RepairImpact.Run(work, result, seen.get());
+                return new RepairImpact.Run(work, result, activity.get());
             } catch (ExecutionException e) {
                 throw new IOException(e.getCause());
             }
         }
 
-        private void writeWhileAway() throws InterruptedException {
-            Duration away = duration(awaySeconds);
+        private void writeWhileNodeIsDown() throws InterruptedException {
+            Duration downtime = duration(downtimeSeconds);
             Variant writes =
                     new Variant(
                             "away",
@@ -187,11 +193,11 @@ public final class RepairCommand extends BenchmarkCommand {
                             variant.clients(),
                             variant.rate(),
                             variant.quorums());
-            RunResult _ = loadRun(plan.lasting(Duration.ZERO, away), writes).measure(0);
+            RunResult _ = loadRun(plan.withDurations(Duration.ZERO, downtime), writes).measure(0);
         }
 
-        private LoadRun loadRun(LoadPlan lasting, Variant load) {
-            return new LoadRun(lasting, staying, load, contexts, random.split());
+        private LoadRun loadRun(LoadPlan runPlan, Variant load) {
+            return new LoadRun(runPlan, stableNodes, load, contexts, random.split());
         }
     }
 }

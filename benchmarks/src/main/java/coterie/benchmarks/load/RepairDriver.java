@@ -10,29 +10,29 @@ import java.util.concurrent.TimeUnit;
  * same rate whether or not there is any work, so that polling affects all runs equally.
  */
 final class RepairDriver {
-    private static final long BETWEEN_LOOKS_MILLIS = 100;
+    private static final long POLL_INTERVAL_MILLIS = 100;
     private static final long TIMEOUT_NANOS = 600_000_000_000L;
 
     private final ProcessCluster cluster;
-    private final AdminProbe view;
+    private final AdminProbe probe;
     private final List<Endpoint> endpoints;
-    private final int last;
-    private volatile NodeThreads restarted = NodeThreads.NONE;
-    private int looks;
-    private int looksAtWork;
+    private final int lastNode;
+    private volatile NodeThreads restartedThreads = NodeThreads.NONE;
+    private int polls;
+    private int activePolls;
     private int rounds;
 
     /** Controls a {@code coterie dev} cluster, whose last node it kills and restarts. */
-    RepairDriver(ProcessCluster cluster, AdminProbe view) {
+    RepairDriver(ProcessCluster cluster, AdminProbe probe) {
         this.cluster = cluster;
-        this.view = view;
+        this.probe = probe;
         this.endpoints = cluster.endpoints();
-        this.last = endpoints.size() - 1;
+        this.lastNode = endpoints.size() - 1;
     }
 
     /** The nodes that are never killed, with the CPU time of the whole cluster. */
-    SystemUnderTest staying() {
-        return cluster.firstOf(last);
+    SystemUnderTest stableNodes() {
+        return cluster.firstNodes(lastNode);
     }
 
     /**
@@ -41,44 +41,45 @@ final class RepairDriver {
      *
      * @throws IOException if the system does not report the CPU time of threads
      */
-    SystemUnderTest stayingAlone() throws IOException {
-        kill();
-        restart();
-        if (restarted.tasks().isEmpty()) {
+    SystemUnderTest stableNodesExcludingLastNodeCpu() throws IOException {
+        killLastNode();
+        restartLastNode();
+        if (restartedThreads.tasks().isEmpty()) {
             throw new IOException("only Linux reports the CPU time of a node's threads");
         }
-        SystemUnderTest all = staying();
-        CpuTime cpuTime = new CpuTime(all.processes().pids(), () -> restarted.used());
-        return new SystemUnderTest(all.endpoints(), all.routing(), cpuTime);
+        SystemUnderTest nodes = stableNodes();
+        CpuTimeReader cpuTime =
+                new CpuTimeReader(nodes.cpuTime().pids(), () -> restartedThreads.cpuTime());
+        return new SystemUnderTest(nodes.endpoints(), nodes.routing(), cpuTime);
     }
 
-    private void kill() throws IOException {
-        cluster.console("kill " + ProcessCluster.id(last), "killed ");
+    private void killLastNode() throws IOException {
+        cluster.runConsoleCommand("kill " + ProcessCluster.nodeId(lastNode), "killed ");
     }
 
-    private void restart() throws IOException {
+    private void restartLastNode() throws IOException {
         long pid = cluster.processes().getFirst().pid();
         NodeThreads before = NodeThreads.of(pid);
-        cluster.console("start " + ProcessCluster.id(last), "started ");
-        restarted = NodeThreads.of(pid).since(before);
+        cluster.runConsoleCommand("start " + ProcessCluster.nodeId(lastNode), "started ");
+        restartedThreads = NodeThreads.of(pid).startedSince(before);
     }
 
     /**
      * The repair work observed in one measurement window.
      *
-     * @param share the fraction of the window in which work was in progress
+     * @param activeFraction the fraction of the window in which work was in progress
      * @param hints the hints delivered in the window
      * @param rounds the anti-entropy rounds that started in the window, on all nodes together
      */
-    record Seen(double share, long hints, int rounds) {}
+    record RepairActivity(double activeFraction, long hints, int rounds) {}
 
     /** Takes a node away, if the work begins with its return. */
     void prepare(RepairWork work) throws IOException {
-        if (work.needsReturn()) {
-            kill();
+        if (work.needsRestart()) {
+            killLastNode();
         }
         if (work == RepairWork.REFILL) {
-            TempDirectory.delete(cluster.directory(last));
+            TempDirectory.delete(cluster.directory(lastNode));
         }
     }
 
@@ -87,40 +88,43 @@ final class RepairDriver {
      *
      * @param beginNanos when to begin, before the window
      */
-    Seen conduct(RepairWork work, long beginNanos, MeasurementWindow window)
+    RepairActivity triggerAndObserve(RepairWork work, long beginNanos, MeasurementWindow window)
             throws IOException, InterruptedException {
         sleepUntil(beginNanos);
-        if (work.needsReturn()) {
-            restart();
+        if (work.needsRestart()) {
+            restartLastNode();
         }
         while (System.nanoTime() < window.startNanos()) {
-            look(work);
+            poll(work);
         }
-        looks = 0;
-        looksAtWork = 0;
+        polls = 0;
+        activePolls = 0;
         rounds = 0;
-        long before = view.hints();
+        long hintsBefore = probe.pendingHintCount();
         while (System.nanoTime() < window.endNanos()) {
-            look(work);
+            poll(work);
         }
-        return new Seen((double) looksAtWork / Math.max(1, looks), before - view.hints(), rounds);
+        return new RepairActivity(
+                (double) activePolls / Math.max(1, polls),
+                hintsBefore - probe.pendingHintCount(),
+                rounds);
     }
 
-    private void look(RepairWork work) throws IOException, InterruptedException {
+    private void poll(RepairWork work) throws IOException, InterruptedException {
         boolean running = false;
         for (Endpoint endpoint : endpoints) {
-            boolean inRound = view.get(endpoint, "/v1/anti-entropy").path("running").asBoolean();
+            boolean inRound = probe.get(endpoint, "/v1/anti-entropy").path("running").asBoolean();
             if (work == RepairWork.ANTI_ENTROPY && !inRound) {
-                view.post(endpoint, "/v1/anti-entropy");
+                probe.post(endpoint, "/v1/anti-entropy");
                 rounds++;
             }
             running |= inRound;
         }
-        long hints = view.hints();
-        int rebuilding = view.rebuildingTrees(last);
-        boolean refilling = view.isRefilling(last);
-        looks++;
-        looksAtWork +=
+        long hints = probe.pendingHintCount();
+        int rebuilding = probe.rebuildingTreeCount(lastNode);
+        boolean refilling = probe.isRefilling(lastNode);
+        polls++;
+        activePolls +=
                 switch (work) {
                     case QUIET -> running || hints > 0 || rebuilding > 0 || refilling ? 1 : 0;
                     case ANTI_ENTROPY -> running ? 1 : 0;
@@ -128,27 +132,27 @@ final class RepairDriver {
                     case REBUILD -> rebuilding > 0 ? 1 : 0;
                     case REFILL -> refilling ? 1 : 0;
                 };
-        TimeUnit.MILLISECONDS.sleep(BETWEEN_LOOKS_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
     }
 
     /** Waits until nothing is left to mend. */
-    void settle() throws IOException, InterruptedException {
+    void awaitIdle() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        while (view.hints() > 0
-                || view.rebuildingTrees(last) > 0
-                || view.isRefilling(last)
-                || isInRound()) {
+        while (probe.pendingHintCount() > 0
+                || probe.rebuildingTreeCount(lastNode) > 0
+                || probe.isRefilling(lastNode)
+                || isAntiEntropyRunning()) {
             if (System.nanoTime() > deadline) {
                 throw new IOException("the cluster does not come to rest");
             }
-            TimeUnit.MILLISECONDS.sleep(BETWEEN_LOOKS_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 
-    private boolean isInRound() throws IOException, InterruptedException {
+    private boolean isAntiEntropyRunning() throws IOException, InterruptedException {
         boolean running = false;
         for (Endpoint endpoint : endpoints) {
-            running |= view.get(endpoint, "/v1/anti-entropy").path("running").asBoolean();
+            running |= probe.get(endpoint, "/v1/anti-entropy").path("running").asBoolean();
         }
         return running;
     }

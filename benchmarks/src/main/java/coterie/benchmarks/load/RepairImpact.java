@@ -18,9 +18,9 @@ import java.util.stream.IntStream;
 record RepairImpact(List<Run> runs) {
 
     /** A run and the repair work observed during it. */
-    record Run(RepairWork work, RunResult result, RepairDriver.Seen seen) {}
+    record Run(RepairWork work, RunResult result, RepairDriver.RepairActivity activity) {}
 
-    private Runs<Run> of(RepairWork work) {
+    private Runs<Run> runsOf(RepairWork work) {
         return new Runs<>(runs.stream().filter(run -> run.work() == work).toList());
     }
 
@@ -29,78 +29,94 @@ record RepairImpact(List<Run> runs) {
      * quiet runs, each over the quiet one before it: what the machine's own unrest makes of two
      * equal runs.
      */
-    MeasuredValue ratio(RepairWork work, ToDoubleFunction<RunResult> figure) {
+    MeasuredValue ratioToBaseline(RepairWork work, ToDoubleFunction<RunResult> metric) {
         Runs<Double> ratios = new Runs<>();
         if (work == RepairWork.QUIET) {
-            List<Run> quiet = of(work).results();
-            for (int i = 1; i < quiet.size(); i++) {
-                ratios.add(value(quiet.get(i), figure) / value(quiet.get(i - 1), figure));
+            List<Run> baseline = runsOf(work).results();
+            for (int i = 1; i < baseline.size(); i++) {
+                ratios.add(value(baseline.get(i), metric) / value(baseline.get(i - 1), metric));
             }
         } else {
             IntStream.range(0, runs.size())
                     .filter(i -> runs.get(i).work() == work)
                     .forEach(i -> {
-                        double quiet =
-                                (value(runs.get(i - 1), figure) + value(runs.get(i + 1), figure))
+                        double baseline =
+                                (value(runs.get(i - 1), metric) + value(runs.get(i + 1), metric))
                                         / 2;
-                        ratios.add(value(runs.get(i), figure) / quiet);
+                        ratios.add(value(runs.get(i), metric) / baseline);
                     });
         }
-        return ratios.reading(Double::doubleValue);
+        return ratios.medianWithRange(Double::doubleValue);
     }
 
-    private static double value(Run run, ToDoubleFunction<RunResult> figure) {
-        return figure.applyAsDouble(run.result());
+    private static double value(Run run, ToDoubleFunction<RunResult> metric) {
+        return metric.applyAsDouble(run.result());
     }
 
     /** Prints the medians and ratios of each kind of work, and its failures to {@code err}. */
     void print(PrintWriter out, PrintWriter err) {
-        List<RepairWork> works = runs.stream().map(Run::work).distinct().sorted().toList();
+        List<RepairWork> repairKinds = runs.stream().map(Run::work).distinct().sorted().toList();
         ResultTable<RepairWork> table =
                 new ResultTable<RepairWork>().column("while", -13, "%s", work -> work);
-        compare(table, "ops/s", "%,.0f", RunResult::throughput);
-        compare(table, "server µs", "%.1f", RunResult::serverMicros);
-        compare(table, "read p99 ms", "%.2f", run -> run.millis(ClientOperation.Kind.READ, 99));
-        compare(table, "write p99 ms", "%.2f", run -> run.millis(ClientOperation.Kind.WRITE, 99));
+        addComparisonColumns(table, "ops/s", "%,.0f", RunResult::throughput);
+        addComparisonColumns(table, "server µs", "%.1f", RunResult::serverMicros);
+        addComparisonColumns(
+                table,
+                "read p99 ms",
+                "%.2f",
+                run -> run.percentileMillis(ClientOperation.Kind.READ, 99));
+        addComparisonColumns(
+                table,
+                "write p99 ms",
+                "%.2f",
+                run -> run.percentileMillis(ClientOperation.Kind.WRITE, 99));
         out.println();
-        table.column("at work", 7, "%.0f%%", work -> 100 * meanShare(work))
+        table.column("at work", 7, "%.0f%%", work -> 100 * meanActiveFraction(work))
                 .column(
                         "work s",
                         8,
                         "%.1f",
-                        work -> of(work).median(run -> run.seen().share() * run.result().seconds()))
-                .column("hints", 9, "%,d", work -> of(work).sum(run -> run.seen().hints()))
-                .column("rounds", 8, "%,d", work -> of(work).sum(run -> run.seen().rounds()))
+                        work ->
+                                runsOf(work)
+                                        .median(run ->
+                                                run.activity().activeFraction()
+                                                        * run.result().seconds()))
+                .column("hints", 9, "%,d", work -> runsOf(work).sum(run -> run.activity().hints()))
+                .column(
+                        "rounds",
+                        8,
+                        "%,d",
+                        work -> runsOf(work).sum(run -> run.activity().rounds()))
                 .column(
                         "failures",
                         9,
                         "%,d",
-                        work -> of(work).sum(run -> run.result().tally().failed()))
-                .text(works, out);
-        for (RepairWork work : works) {
+                        work -> runsOf(work).sum(run -> run.result().stats().failed()))
+                .printText(repairKinds, out);
+        for (RepairWork work : repairKinds) {
             VariantSummary summary = new VariantSummary(work.toString(), 0);
-            of(work).results().forEach(run -> summary.add(run.result()));
+            runsOf(work).results().forEach(run -> summary.add(run.result()));
             summary.printFailures("", err);
         }
     }
 
     /** Adds two columns: the median of a figure, and its ratio to the quiet runs. */
-    private void compare(
+    private void addComparisonColumns(
             ResultTable<RepairWork> table,
             String heading,
             String pattern,
-            ToDoubleFunction<RunResult> figure) {
-        table.column(heading, 12, pattern, work -> of(work).median(run -> value(run, figure)));
-        table.column("ratio", -20, "%s", work -> range(ratio(work, figure)));
+            ToDoubleFunction<RunResult> metric) {
+        table.column(heading, 12, pattern, work -> runsOf(work).median(run -> value(run, metric)));
+        table.column("ratio", -20, "%s", work -> formatWithRange(ratioToBaseline(work, metric)));
     }
 
-    private static String range(MeasuredValue ratio) {
+    private static String formatWithRange(MeasuredValue ratio) {
         return format("%.2f (%.2f–%.2f)", ratio.value(), ratio.low(), ratio.high());
     }
 
-    private double meanShare(RepairWork work) {
-        return of(work).results().stream()
-                .mapToDouble(run -> run.seen().share())
+    private double meanActiveFraction(RepairWork work) {
+        return runsOf(work).results().stream()
+                .mapToDouble(run -> run.activity().activeFraction())
                 .average()
                 .orElse(0);
     }

@@ -20,7 +20,7 @@ enum RepairWork {
     }
 
     /** Whether a node is away before. */
-    boolean needsReturn() {
+    boolean needsRestart() {
         return this == HANDOFF || this == REBUILD || this == REFILL;
     }
 

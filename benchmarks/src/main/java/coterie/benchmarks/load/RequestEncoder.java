@@ -16,7 +16,7 @@ final class RequestEncoder {
      * Room for all of a request but its value, in bytes: a context of a line's greatest length, and
      * the rest.
      */
-    static final int MAX_HEAD_BYTES = ResponseParser.MAX_LINE_BYTES + 1024;
+    static final int MAX_HEADER_BYTES = ResponseParser.MAX_LINE_BYTES + 1024;
 
     private static final byte[] CONTEXT = ascii("Coterie-Context: ");
     private static final byte[] LINE_END = ascii("\r\n");
@@ -26,39 +26,43 @@ final class RequestEncoder {
     private final byte[] writeStart;
     private final byte[] writeEnd;
     private final PayloadGenerator values;
-    private final byte @Nullable [] update;
+    private final byte @Nullable [] mapUpdate;
 
-    RequestEncoder(Endpoint endpoint, String bucket, Quorums quorums, PayloadGenerator values) {
+    RequestEncoder(
+            Endpoint endpoint,
+            String bucket,
+            ConsistencySettings quorums,
+            PayloadGenerator values) {
         this(endpoint, bucket, quorums, values, null);
     }
 
     /**
-     * @param update the update of a map that each write sends instead of a value, or null
+     * @param mapUpdate the update of a map that each write sends instead of a value, or null
      */
     RequestEncoder(
             Endpoint endpoint,
             String bucket,
-            Quorums quorums,
+            ConsistencySettings quorums,
             PayloadGenerator values,
-            @Nullable String update) {
-        this.update = update == null ? null : ascii(update);
-        String space = quorums.isStrong() ? " /v1/strong/" : " /v1/kv/";
-        String path = space + bucket + "/";
-        String head = " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
+            @Nullable String mapUpdate) {
+        this.mapUpdate = mapUpdate == null ? null : ascii(mapUpdate);
+        String pathPrefix = quorums.isStrong() ? " /v1/strong/" : " /v1/kv/";
+        String path = pathPrefix + bucket + "/";
+        String versionAndHost = " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
         readStart = ascii("GET" + path);
-        readEnd = ascii(head + quorums.headers(ClientOperation.Kind.READ) + "\r\n");
-        writeStart = ascii((update == null ? "PUT" : "POST") + path);
+        readEnd = ascii(versionAndHost + quorums.headers(ClientOperation.Kind.READ) + "\r\n");
+        writeStart = ascii((mapUpdate == null ? "PUT" : "POST") + path);
         writeEnd =
                 ascii(
-                        head
+                        versionAndHost
                                 + quorums.headers(ClientOperation.Kind.WRITE)
                                 + "Content-Type: application/octet-stream\r\nContent-Length: "
-                                + (update == null ? values.length() : update.length())
+                                + (mapUpdate == null ? values.length() : mapUpdate.length())
                                 + "\r\n");
         this.values = values;
     }
 
-    /** Fills the buffer, of {@link #MAX_HEAD_BYTES} and the value's length. */
+    /** Fills the buffer, of {@link #MAX_HEADER_BYTES} and the value's length. */
     void encode(ClientOperation operation, ByteBuffer request) {
 
         switch (operation.kind()) {
@@ -71,8 +75,8 @@ final class RequestEncoder {
                 request.put(writeStart);
                 PayloadGenerator.putKey(operation.key(), request);
                 request.put(writeEnd);
-                if (update != null) {
-                    request.put(LINE_END).put(update);
+                if (mapUpdate != null) {
+                    request.put(LINE_END).put(mapUpdate);
                     return;
                 }
                 if (operation.context() != null) {

@@ -25,9 +25,9 @@ final class ResponseParser {
     private static final byte[] CONNECTION = ascii("connection");
     private static final byte[] HTTP_1_1 = ascii("http/1.1");
     private static final String PROBLEM_TYPE = "urn:coterie:problem:";
-    private static final int FIRST_ERROR = 400;
+    private static final int MIN_ERROR_STATUS = 400;
 
-    private enum Part {
+    private enum State {
         STATUS_LINE,
         HEADERS,
         BODY,
@@ -44,14 +44,14 @@ final class ResponseParser {
     }
 
     private final BodyListener bodyListener;
-    private Part part = Part.STATUS_LINE;
+    private State state = State.STATUS_LINE;
     private byte[] partialLine = new byte[256];
     private int partialLength;
     private int status;
     private long remaining;
     private long bodyBytes;
     private boolean chunked;
-    private boolean closes;
+    private boolean closesConnection;
     private @Nullable String context;
     private final byte[] problem = new byte[PROBLEM_BYTES];
     private int problemLength;
@@ -66,10 +66,10 @@ final class ResponseParser {
 
     /** Makes ready for the next response. */
     void reset() {
-        part = Part.STATUS_LINE;
+        state = State.STATUS_LINE;
         partialLength = 0;
-        forgetHeaders();
-        closes = false;
+        resetHeaders();
+        closesConnection = false;
         bodyBytes = 0;
         problemLength = 0;
     }
@@ -82,45 +82,45 @@ final class ResponseParser {
      * @throws MalformedResponse if they are not HTTP/1.1 as this parser knows it
      */
     int feed(byte[] bytes, int from, int to) throws MalformedResponse {
-        int at = from;
-        while (at < to && part != Part.COMPLETE) {
-            at =
-                    part == Part.BODY || part == Part.CHUNK
-                            ? skipBody(bytes, at, to)
-                            : feedLine(bytes, at, to);
+        int position = from;
+        while (position < to && state != State.COMPLETE) {
+            position =
+                    state == State.BODY || state == State.CHUNK
+                            ? skipBody(bytes, position, to)
+                            : feedLine(bytes, position, to);
         }
-        return at;
+        return position;
     }
 
-    boolean complete() {
-        return part == Part.COMPLETE;
+    boolean isComplete() {
+        return state == State.COMPLETE;
     }
 
     /** What the complete response said. */
-    ServerResponse answer() {
+    ServerResponse response() {
         return new ServerResponse(
-                status, bodyBytes, context, status < FIRST_ERROR ? null : problemCode());
+                status, bodyBytes, context, status < MIN_ERROR_STATUS ? null : problemCode());
     }
 
     /** Whether the server closes the connection after this response. */
-    boolean closes() {
-        return closes;
+    boolean closesConnection() {
+        return closesConnection;
     }
 
     private int skipBody(byte[] bytes, int from, int to) {
-        int taken = (int) Math.min(to - from, remaining);
-        if (status >= FIRST_ERROR) {
-            int kept = Math.min(taken, PROBLEM_BYTES - problemLength);
-            System.arraycopy(bytes, from, problem, problemLength, kept);
-            problemLength += kept;
+        int consumed = (int) Math.min(to - from, remaining);
+        if (status >= MIN_ERROR_STATUS) {
+            int copied = Math.min(consumed, PROBLEM_BYTES - problemLength);
+            System.arraycopy(bytes, from, problem, problemLength, copied);
+            problemLength += copied;
         }
-        bodyListener.accept(bytes, from, from + taken);
-        bodyBytes += taken;
-        remaining -= taken;
+        bodyListener.accept(bytes, from, from + consumed);
+        bodyBytes += consumed;
+        remaining -= consumed;
         if (remaining == 0) {
-            part = part == Part.BODY ? Part.COMPLETE : Part.CHUNK_END;
+            state = state == State.BODY ? State.COMPLETE : State.CHUNK_END;
         }
-        return from + taken;
+        return from + consumed;
     }
 
     private int feedLine(byte[] bytes, int from, int to) throws MalformedResponse {
@@ -136,12 +136,12 @@ final class ResponseParser {
             return to;
         }
         if (partialLength == 0) {
-            line(bytes, from, withoutReturn(bytes, from, end));
+            parseLine(bytes, from, trimCarriageReturn(bytes, from, end));
         } else {
             keepPartialLine(bytes, from, end);
-            int length = withoutReturn(partialLine, 0, partialLength);
+            int length = trimCarriageReturn(partialLine, 0, partialLength);
             partialLength = 0;
-            line(partialLine, 0, length);
+            parseLine(partialLine, 0, length);
         }
         return end + 1;
     }
@@ -155,65 +155,65 @@ final class ResponseParser {
         partialLength = length;
     }
 
-    private static int withoutReturn(byte[] bytes, int from, int end) {
+    private static int trimCarriageReturn(byte[] bytes, int from, int end) {
         return end > from && bytes[end - 1] == '\r' ? end - 1 : end;
     }
 
-    private void line(byte[] bytes, int from, int to) throws MalformedResponse {
-        switch (part) {
-            case STATUS_LINE -> statusLine(bytes, from, to);
+    private void parseLine(byte[] bytes, int from, int to) throws MalformedResponse {
+        switch (state) {
+            case STATUS_LINE -> parseStatusLine(bytes, from, to);
             case HEADERS -> {
                 if (from == to) {
-                    headersEnd();
+                    onHeadersEnd();
                 } else {
-                    header(bytes, from, to);
+                    parseHeader(bytes, from, to);
                 }
             }
             case CHUNK_SIZE -> {
-                remaining = number(bytes, from, to, 16);
-                part = remaining == 0 ? Part.TRAILERS : Part.CHUNK;
+                remaining = parseNumber(bytes, from, to, 16);
+                state = remaining == 0 ? State.TRAILERS : State.CHUNK;
             }
-            case CHUNK_END -> part = Part.CHUNK_SIZE;
-            case TRAILERS -> part = from == to ? Part.COMPLETE : Part.TRAILERS;
+            case CHUNK_END -> state = State.CHUNK_SIZE;
+            case TRAILERS -> state = from == to ? State.COMPLETE : State.TRAILERS;
             case BODY, CHUNK, COMPLETE ->
-                    throw new IllegalStateException("no line is read in " + part);
+                    throw new IllegalStateException("no line is read in " + state);
         }
     }
 
-    private void statusLine(byte[] bytes, int from, int to) throws MalformedResponse {
+    private void parseStatusLine(byte[] bytes, int from, int to) throws MalformedResponse {
         int statusStart = from + HTTP_1_1.length + 1;
         if (to < statusStart + 3 || !startsWith(bytes, from, to, HTTP_1_1)) {
             throw new MalformedResponse("a status line that is not one: " + text(bytes, from, to));
         }
-        status = (int) number(bytes, statusStart, statusStart + 3, 10);
-        part = Part.HEADERS;
+        status = (int) parseNumber(bytes, statusStart, statusStart + 3, 10);
+        state = State.HEADERS;
     }
 
-    private void header(byte[] bytes, int from, int to) throws MalformedResponse {
+    private void parseHeader(byte[] bytes, int from, int to) throws MalformedResponse {
         if (isHeader(bytes, from, to, CONTENT_LENGTH)) {
             int start = valueStart(bytes, from + CONTENT_LENGTH.length + 1, to);
-            remaining = number(bytes, start, to, 10);
+            remaining = parseNumber(bytes, start, to, 10);
         } else if (isHeader(bytes, from, to, CONTEXT)) {
             context = text(bytes, valueStart(bytes, from + CONTEXT.length + 1, to), to);
         } else if (isHeader(bytes, from, to, TRANSFER_ENCODING)) {
             chunked = true;
         } else if (isHeader(bytes, from, to, CONNECTION)) {
-            closes = text(bytes, from, to).endsWith("close");
+            closesConnection = text(bytes, from, to).endsWith("close");
         }
     }
 
-    private void headersEnd() {
+    private void onHeadersEnd() {
         if (status / 100 == 1) {
-            part = Part.STATUS_LINE;
-            forgetHeaders();
+            state = State.STATUS_LINE;
+            resetHeaders();
         } else if (chunked) {
-            part = Part.CHUNK_SIZE;
+            state = State.CHUNK_SIZE;
         } else {
-            part = remaining == 0 ? Part.COMPLETE : Part.BODY;
+            state = remaining == 0 ? State.COMPLETE : State.BODY;
         }
     }
 
-    private void forgetHeaders() {
+    private void resetHeaders() {
         remaining = 0;
         chunked = false;
         context = null;
@@ -253,25 +253,26 @@ final class ResponseParser {
     }
 
     private static int valueStart(byte[] bytes, int from, int to) {
-        int at = from;
-        while (at < to && bytes[at] == ' ') {
-            at++;
+        int position = from;
+        while (position < to && bytes[position] == ' ') {
+            position++;
         }
-        return at;
+        return position;
     }
 
-    private static long number(byte[] bytes, int from, int to, int radix) throws MalformedResponse {
+    private static long parseNumber(byte[] bytes, int from, int to, int radix)
+            throws MalformedResponse {
         long number = 0;
-        int at = from;
-        while (at < to && bytes[at] != ';' && bytes[at] != ' ') {
-            int digit = Character.digit(bytes[at], radix);
+        int position = from;
+        while (position < to && bytes[position] != ';' && bytes[position] != ' ') {
+            int digit = Character.digit(bytes[position], radix);
             if (digit < 0 || number > Integer.MAX_VALUE) {
                 throw new MalformedResponse("not a number in range: " + text(bytes, from, to));
             }
             number = number * radix + digit;
-            at++;
+            position++;
         }
-        if (at == from) {
+        if (position == from) {
             throw new MalformedResponse("a number is missing");
         }
         return number;

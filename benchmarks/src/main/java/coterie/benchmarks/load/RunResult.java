@@ -6,7 +6,7 @@ package coterie.benchmarks.load;
  * @param variant the variant's name
  * @param run its number, from 1
  * @param seconds length of the measured window
- * @param tally counts and latencies
+ * @param stats counts and latencies
  * @param serverMicros the CPU time of all servers per successful operation, in microseconds, or NaN
  *     if unknown
  * @param generatorMicros the same for the generator
@@ -15,22 +15,22 @@ public record RunResult(
         String variant,
         int run,
         double seconds,
-        OperationStats tally,
+        OperationStats stats,
         double serverMicros,
         double generatorMicros) {
 
     /** Operations per second that succeeded. */
     public double throughput() {
-        return tally.succeeded() / seconds;
+        return stats.succeeded() / seconds;
     }
 
     /** A percentile of the latencies of one kind of operation, in milliseconds. */
-    public double millis(ClientOperation.Kind kind, double percent) {
-        return tally.latencies(kind).getValueAtPercentile(percent) / 1e6;
+    public double percentileMillis(ClientOperation.Kind kind, double percent) {
+        return stats.latencies(kind).getValueAtPercentile(percent) / 1e6;
     }
 
     /** The number of successful operations of one kind. */
     public long operations(ClientOperation.Kind kind) {
-        return tally.latencies(kind).getTotalCount();
+        return stats.latencies(kind).getTotalCount();
     }
 }

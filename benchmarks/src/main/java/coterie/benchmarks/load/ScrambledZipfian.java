@@ -18,10 +18,10 @@ final class ScrambledZipfian implements KeyDistribution {
     /** The sum of 1 / i^THETA for i from 1 to ITEMS, as YCSB has it. */
     private static final double ZETA = 26.46902820178302;
 
-    private static final double SECOND_RANK = 1 + Math.pow(0.5, THETA);
+    private static final double SECOND_RANK_THRESHOLD = 1 + Math.pow(0.5, THETA);
     private static final double ALPHA = 1 / (1 - THETA);
     private static final double ETA =
-            (1 - Math.pow(2.0 / ITEMS, 1 - THETA)) / (1 - SECOND_RANK / ZETA);
+            (1 - Math.pow(2.0 / ITEMS, 1 - THETA)) / (1 - SECOND_RANK_THRESHOLD / ZETA);
 
     private static final long FNV_OFFSET = 0xCBF29CE484222325L;
     private static final long FNV_PRIME = 1099511628211L;
@@ -43,15 +43,15 @@ final class ScrambledZipfian implements KeyDistribution {
     }
 
     /** The rank for a number drawn uniformly from 0 (inclusive) to 1. */
-    static long rank(double drawn) {
-        double scaled = drawn * ZETA;
+    static long rank(double uniform) {
+        double scaled = uniform * ZETA;
         if (scaled < 1) {
             return 0;
         }
-        if (scaled < SECOND_RANK) {
+        if (scaled < SECOND_RANK_THRESHOLD) {
             return 1;
         }
-        return (long) (ITEMS * Math.pow(ETA * drawn - ETA + 1, ALPHA));
+        return (long) (ITEMS * Math.pow(ETA * uniform - ETA + 1, ALPHA));
     }
 
     /** The 64-bit FNV-1a hash of the number's eight octets, lowest first. */

@@ -15,17 +15,17 @@ public record ServerResponse(
         int status, long bodyBytes, @Nullable String context, @Nullable String problemCode) {
 
     /** The value was read or written, or siblings of it were read. */
-    public boolean ok() {
-        return status / 100 == 2 || siblings();
+    public boolean isSuccess() {
+        return status / 100 == 2 || hasSiblings();
     }
 
     /** Several values were read. */
-    public boolean siblings() {
+    public boolean hasSiblings() {
         return status == 300;
     }
 
     /** There is no value. */
-    public boolean absent() {
+    public boolean isNotFound() {
         return status == 404;
     }
 

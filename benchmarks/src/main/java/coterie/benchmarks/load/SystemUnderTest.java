@@ -7,12 +7,12 @@ import java.util.List;
  *
  * @param endpoints at least one
  * @param routing how requests are spread over them
- * @param processes reads their CPU time
+ * @param cpuTime reads their CPU time
  */
 public record SystemUnderTest(
-        List<Endpoint> endpoints, Routing routing, CpuTime processes, WireProtocol protocol) {
+        List<Endpoint> endpoints, Routing routing, CpuTimeReader cpuTime, WireProtocol protocol) {
     /** Servers that speak HTTP. */
-    public SystemUnderTest(List<Endpoint> endpoints, Routing routing, CpuTime processes) {
-        this(endpoints, routing, processes, WireProtocol.HTTP);
+    public SystemUnderTest(List<Endpoint> endpoints, Routing routing, CpuTimeReader cpuTime) {
+        this(endpoints, routing, cpuTime, WireProtocol.HTTP);
     }
 }

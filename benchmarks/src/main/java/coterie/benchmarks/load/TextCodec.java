@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
 public final class TextCodec implements WireProtocol.ClientCodec {
 
     /** A request; each of its headers ends with CRLF. */
-    public record Text(String methodAndTarget, String headers, String body) {}
+    public record TextRequest(String methodAndTarget, String headers, String body) {}
 
     private final Endpoint endpoint;
-    private final IntFunction<Text> requests;
+    private final IntFunction<TextRequest> requests;
     private final LongPredicate isExpectedLength;
     private final ResponseParser parser = new ResponseParser();
 
     private TextCodec(
-            Endpoint endpoint, IntFunction<Text> requests, LongPredicate isExpectedLength) {
+            Endpoint endpoint, IntFunction<TextRequest> requests, LongPredicate isExpectedLength) {
         this.endpoint = endpoint;
         this.requests = requests;
         this.isExpectedLength = isExpectedLength;
@@ -32,32 +32,34 @@ public final class TextCodec implements WireProtocol.ClientCodec {
      *     partial batch counts as a failure without being parsed
      */
     public static WireProtocol protocol(
-            IntFunction<Text> requests, LongPredicate isExpectedLength) {
+            IntFunction<TextRequest> requests, LongPredicate isExpectedLength) {
         return (endpoint, _, _, _) -> new TextCodec(endpoint, requests, isExpectedLength);
     }
 
     @Override
     public void encode(ClientOperation operation, ByteBuffer request) {
-        Text text = requests.apply(operation.key());
+        TextRequest text = requests.apply(operation.key());
         byte[] body = text.body().getBytes(UTF_8);
-        String head = text.methodAndTarget() + " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
+        String requestLineAndHost =
+                text.methodAndTarget() + " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
         String headers = text.headers() + "Content-Length: " + body.length + "\r\n\r\n";
         parser.reset();
-        request.put((head + headers).getBytes(UTF_8)).put(body);
+        request.put((requestLineAndHost + headers).getBytes(UTF_8)).put(body);
     }
 
     @Override
     public @Nullable ServerResponse decode(ByteBuffer input) throws MalformedResponse {
         ServerResponse response = HttpClientCodec.decode(parser, input);
         return response != null
-                        && (response.absent()
-                                || (response.ok() && !isExpectedLength.test(response.bodyBytes())))
+                        && (response.isNotFound()
+                                || (response.isSuccess()
+                                        && !isExpectedLength.test(response.bodyBytes())))
                 ? new ServerResponse(500, response.bodyBytes(), null, "unexpected-result")
                 : response;
     }
 
     @Override
-    public boolean isOver() {
-        return parser.closes();
+    public boolean closesConnection() {
+        return parser.closesConnection();
     }
 }

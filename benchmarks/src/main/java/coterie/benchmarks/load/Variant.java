@@ -15,7 +15,7 @@ public record Variant(
         KeyDistribution.Name distribution,
         int clients,
         double rate,
-        Quorums quorums) {
+        ConsistencySettings quorums) {
 
     /**
      * @throws IllegalArgumentException if there is no client, or the rate is below 0
@@ -33,8 +33,8 @@ public record Variant(
      * One variant for each text, such as {@code r=1,w=3}: this one with the settings that the text
      * names.
      */
-    List<Variant> compared(List<String> texts) {
-        return texts.isEmpty() ? List.of(this) : texts.stream().map(this::with).toList();
+    List<Variant> variantsFor(List<String> overrides) {
+        return overrides.isEmpty() ? List.of(this) : overrides.stream().map(this::with).toList();
     }
 
     private Variant with(String settings) {
@@ -50,7 +50,7 @@ public record Variant(
                             setting.substring(0, equals).strip(),
                             setting.substring(equals + 1).strip());
         }
-        return changed.named(settings);
+        return changed.withName(settings);
     }
 
     private Variant with(String setting, String value) {
@@ -66,8 +66,8 @@ public record Variant(
                     new Variant(
                             name, mix, distribution, clients, Double.parseDouble(value), quorums);
             case "n", "r", "w", "quorum" ->
-                    with(quorums.with(Quorums.Setting.valueOf(setting), value));
-            case "strong" -> with(quorums.strong(isTrue(value)));
+                    with(quorums.with(ConsistencySettings.Setting.valueOf(setting), value));
+            case "strong" -> with(quorums.withStrong(parseBoolean(value)));
             default ->
                     throw new IllegalArgumentException(
                             "a setting to compare is one of [n, r, w, quorum, mix,"
@@ -77,18 +77,18 @@ public record Variant(
         };
     }
 
-    private static boolean isTrue(String value) {
+    private static boolean parseBoolean(String value) {
         if (!value.matches("true|false")) {
             throw new IllegalArgumentException("strong is true or false, not '" + value + "'");
         }
         return value.equals("true");
     }
 
-    public Variant with(Quorums other) {
-        return new Variant(name, mix, distribution, clients, rate, other);
+    public Variant with(ConsistencySettings newQuorums) {
+        return new Variant(name, mix, distribution, clients, rate, newQuorums);
     }
 
-    private Variant named(String newName) {
+    private Variant withName(String newName) {
         return new Variant(newName, mix, distribution, clients, rate, quorums);
     }
 }

@@ -79,14 +79,14 @@ public final class VariantOptions {
     private List<String> compare = List.of();
 
     public List<Variant> variants() {
-        Quorums quorums =
-                Quorums.DEFAULTS
-                        .with(Quorums.Setting.n, n)
-                        .with(Quorums.Setting.r, r)
-                        .with(Quorums.Setting.w, w)
-                        .with(Quorums.Setting.quorum, quorum)
-                        .with(Quorums.Setting.timeoutMs, timeoutMillis)
-                        .strong(strong);
+        ConsistencySettings quorums =
+                ConsistencySettings.DEFAULTS
+                        .with(ConsistencySettings.Setting.n, n)
+                        .with(ConsistencySettings.Setting.r, r)
+                        .with(ConsistencySettings.Setting.w, w)
+                        .with(ConsistencySettings.Setting.quorum, quorum)
+                        .with(ConsistencySettings.Setting.timeoutMs, timeoutMillis)
+                        .withStrong(strong);
         return new Variant(
                         (strong ? "strong mix " : "mix ") + mix,
                         mix,
@@ -94,13 +94,18 @@ public final class VariantOptions {
                         clients,
                         rate,
                         quorums)
-                .compared(compare);
+                .variantsFor(compare);
     }
 
     /** The variants' load on a bare server. */
-    public Variant bare() {
+    public Variant bareServerVariant() {
         Variant first = variants().getFirst();
         return new Variant(
-                "bare", Mix.C, distribution, first.clients(), first.rate(), Quorums.DEFAULTS);
+                "bare",
+                Mix.C,
+                distribution,
+                first.clients(),
+                first.rate(),
+                ConsistencySettings.DEFAULTS);
     }
 }

@@ -14,14 +14,14 @@ import org.HdrHistogram.Histogram;
 /** The results of all runs of one {@link Variant}. */
 public final class VariantSummary extends Runs<RunResult> {
     private final String name;
-    private final double offered;
+    private final double offeredRate;
 
     /**
-     * @param offered the requests per second that were due, or 0 in a closed loop
+     * @param offeredRate the requests per second that were due, or 0 in a closed loop
      */
-    public VariantSummary(String name, double offered) {
+    public VariantSummary(String name, double offeredRate) {
         this.name = name;
-        this.offered = offered;
+        this.offeredRate = offeredRate;
     }
 
     /** One summary for each variant, in the order in which they first ran. */
@@ -39,8 +39,8 @@ public final class VariantSummary extends Runs<RunResult> {
         return name;
     }
 
-    public double offered() {
-        return offered;
+    public double offeredRate() {
+        return offeredRate;
     }
 
     /** The median throughput. */
@@ -60,19 +60,19 @@ public final class VariantSummary extends Runs<RunResult> {
 
     /** The median CPU time of all servers per operation; NaN unless every run measured it. */
     public double serverMicros() {
-        return strictMedian(RunResult::serverMicros);
+        return medianIfAllMeasured(RunResult::serverMicros);
     }
 
     /** The same for the load generator. */
     public double generatorMicros() {
-        return strictMedian(RunResult::generatorMicros);
+        return medianIfAllMeasured(RunResult::generatorMicros);
     }
 
     /** The failures of all runs, by kind. */
     public Map<String, Long> failures() {
         Map<String, Long> sum = new TreeMap<>();
         for (RunResult run : results()) {
-            run.tally().failures().forEach((kind, times) -> sum.merge(kind, times, Long::sum));
+            run.stats().failures().forEach((kind, count) -> sum.merge(kind, count, Long::sum));
         }
         return sum;
     }
@@ -80,47 +80,48 @@ public final class VariantSummary extends Runs<RunResult> {
     /** Prints a line for each kind of failure. */
     void printFailures(String prefix, PrintWriter out) {
         failures()
-                .forEach((kind, times) ->
+                .forEach((kind, count) ->
                         out.printf(
                                 Locale.ROOT,
                                 "%n%sfailures of %s: %,d × %s%n",
                                 prefix,
                                 name,
-                                times,
+                                count,
                                 kind));
     }
 
     /** The number of failures in all runs. */
-    public long failed() {
-        return sum(run -> run.tally().failed());
+    public long failureCount() {
+        return sum(run -> run.stats().failed());
     }
 
     /** The median share of the requests that failed. */
     public double failedShare() {
         return median(
-                run -> share(run.tally().failed(), run.tally().succeeded() + run.tally().failed()));
+                run -> share(run.stats().failed(), run.stats().succeeded() + run.stats().failed()));
     }
 
     /** The share of all reads that returned siblings. */
     public double siblingShare() {
         return share(
-                sum(run -> run.tally().siblings()),
+                sum(run -> run.stats().readsWithSiblings()),
                 sum(run -> run.operations(ClientOperation.Kind.READ)));
     }
 
-    private static double share(long part, long all) {
-        return all == 0 ? 0 : (double) part / all;
+    private static double share(long part, long total) {
+        return total == 0 ? 0 : (double) part / total;
     }
 
     /**
      * A latency percentile over the runs, in milliseconds. A run lacks it if it has too few samples
      * for one to lie beyond the percentile.
      */
-    public MeasuredValue millis(Function<OperationStats, Histogram> kind, double percent) {
-        return reading(run -> {
-            Histogram latencies = kind.apply(run.tally());
-            double beyond = latencies.getTotalCount() * (100 - percent) / 100;
-            return beyond < 1 ? Double.NaN : latencies.getValueAtPercentile(percent) / 1e6;
+    public MeasuredValue percentileMillis(
+            Function<OperationStats, Histogram> histogramOf, double percent) {
+        return medianWithRange(run -> {
+            Histogram latencies = histogramOf.apply(run.stats());
+            double samplesAbove = latencies.getTotalCount() * (100 - percent) / 100;
+            return samplesAbove < 1 ? Double.NaN : latencies.getValueAtPercentile(percent) / 1e6;
         });
     }
 }

@@ -17,13 +17,14 @@ public interface WireProtocol {
                     new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values));
 
     /** Coterie's, where each write is this update of a map. It must not be longer than a value. */
-    static WireProtocol updating(String json) {
+    static WireProtocol mapUpdates(String json) {
         return (endpoint, bucket, quorums, values) ->
                 new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values, json));
     }
 
     /** What is said on a new connection. */
-    ClientCodec begin(Endpoint endpoint, String bucket, Quorums quorums, PayloadGenerator values);
+    ClientCodec newCodec(
+            Endpoint endpoint, String bucket, ConsistencySettings quorums, PayloadGenerator values);
 
     /** Encodes the requests and parses the responses of one connection, one at a time. */
     interface ClientCodec {
@@ -44,7 +45,7 @@ public interface WireProtocol {
         @Nullable ServerResponse decode(ByteBuffer input) throws IOException;
 
         /** Whether the server closes the connection after its last answer. */
-        default boolean isOver() {
+        default boolean closesConnection() {
             return false;
         }
     }

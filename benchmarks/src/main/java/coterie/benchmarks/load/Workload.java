@@ -9,8 +9,8 @@ public interface Workload {
     @Nullable ClientOperation next();
 
     /** The answer came, whatever it says. */
-    void answered(ClientOperation operation, ServerResponse answer);
+    void onResponse(ClientOperation operation, ServerResponse response);
 
     /** The connection failed, or no answer came. */
-    void failed(ClientOperation operation);
+    void onFailure(ClientOperation operation);
 }

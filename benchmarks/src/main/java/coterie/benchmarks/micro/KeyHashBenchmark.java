@@ -36,7 +36,7 @@ public class KeyHashBenchmark {
 
     /** Draws a key. */
     @Setup
-    public void drawKey() {
+    public void generateKey() {
         key = new byte[keyBytes];
         new SplittableRandom(1).nextBytes(key);
     }

@@ -3,7 +3,7 @@ package coterie.benchmarks.micro;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.merkle.Forest;
+import coterie.storage.merkle.MerkleForest;
 import coterie.storage.merkle.RecordChange;
 import coterie.storage.merkle.TreeContribution;
 import coterie.storage.merkle.TreeQuery;
@@ -39,7 +39,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(1)
 public class MerkleBenchmark {
     private static final Partitioner PARTITIONER = new Partitioner(64);
-    private static final int COPIES = 3;
+    private static final int REPLICA_COUNT = 3;
     private static final int TREE_DEPTH = new TreeShape(PARTITIONER).depth();
 
     /** So many that their leaves do not all fit in the processor's nearest cache. */
@@ -51,62 +51,64 @@ public class MerkleBenchmark {
 
     private final Key[] keys = new Key[KEYS];
     private final Siblings[] versions = {Siblings.NONE, Siblings.NONE};
-    private Forest forest = new Forest(new TreeShape(PARTITIONER), true);
-    private Forest peer = new Forest(new TreeShape(PARTITIONER), true);
-    private Forest comparand = new Forest(new TreeShape(PARTITIONER), true);
+    private MerkleForest forest = new MerkleForest(new TreeShape(PARTITIONER), true);
+    private MerkleForest changedForest = new MerkleForest(new TreeShape(PARTITIONER), true);
+    private MerkleForest unchangedForest = new MerkleForest(new TreeShape(PARTITIONER), true);
     private int next;
 
     /** Fills the trees. */
     @Setup
     public void fill() {
-        forest = new Forest(new TreeShape(PARTITIONER), true);
-        peer = new Forest(new TreeShape(PARTITIONER), true);
-        comparand = new Forest(new TreeShape(PARTITIONER), true);
+        forest = new MerkleForest(new TreeShape(PARTITIONER), true);
+        changedForest = new MerkleForest(new TreeShape(PARTITIONER), true);
+        unchangedForest = new MerkleForest(new TreeShape(PARTITIONER), true);
         versions[0] = SiblingFixtures.siblings(siblings);
         versions[1] = SiblingFixtures.siblings(siblings + 1);
         for (int i = 0; i < KEYS; i++) {
             byte[] name =
                     String.format(Locale.ROOT, "user%012d", i).getBytes(StandardCharsets.US_ASCII);
             keys[i] = Key.of("benchmark", name);
-            TreeContribution counted = TreeContribution.of(keys[i], versions[0], COPIES);
+            TreeContribution contribution =
+                    TreeContribution.of(keys[i], versions[0], REPLICA_COUNT);
             RecordChange change =
-                    new RecordChange(PARTITIONER.of(keys[i]), keys[i], null, counted, false);
+                    new RecordChange(PARTITIONER.of(keys[i]), keys[i], null, contribution, false);
             forest.apply(change);
-            peer.apply(change);
-            comparand.apply(change);
+            changedForest.apply(change);
+            unchangedForest.apply(change);
         }
-        TreeContribution behind = TreeContribution.of(keys[0], versions[0], COPIES);
-        TreeContribution ahead = TreeContribution.of(keys[0], versions[1], COPIES);
-        peer.apply(new RecordChange(PARTITIONER.of(keys[0]), keys[0], behind, ahead, false));
+        TreeContribution oldVersion = TreeContribution.of(keys[0], versions[0], REPLICA_COUNT);
+        TreeContribution newVersion = TreeContribution.of(keys[0], versions[1], REPLICA_COUNT);
+        changedForest.apply(
+                new RecordChange(PARTITIONER.of(keys[0]), keys[0], oldVersion, newVersion, false));
     }
 
     /** The digest of one version. */
     @Benchmark
     public VersionDigest digest() {
-        return VersionDigest.of(keys[next++ & (KEYS - 1)], versions[0], COPIES);
+        return VersionDigest.of(keys[next++ & (KEYS - 1)], versions[0], REPLICA_COUNT);
     }
 
     /** What a write adds to its commit: both digests, and the way from a leaf to the root. */
     @Benchmark
     public void update() {
-        int turn = next++;
-        Key key = keys[turn & (KEYS - 1)];
-        int before = (turn / KEYS) & 1;
+        int iteration = next++;
+        Key key = keys[iteration & (KEYS - 1)];
+        int before = (iteration / KEYS) & 1;
         forest.apply(
                 new RecordChange(
                         PARTITIONER.of(key),
                         key,
-                        TreeContribution.of(key, versions[before], COPIES),
-                        TreeContribution.of(key, versions[1 - before], COPIES),
+                        TreeContribution.of(key, versions[before], REPLICA_COUNT),
+                        TreeContribution.of(key, versions[1 - before], REPLICA_COUNT),
                         false));
     }
 
     /** A node with its children. */
     @Benchmark
     public TreeView view() {
-        int turn = next++;
-        PartitionId partition = PartitionId.of(turn & 63);
-        return forest.view(new TreeQuery(partition, 2, 2, (turn >>> 6) & 255), 1);
+        int iteration = next++;
+        PartitionId partition = PartitionId.of(iteration & 63);
+        return forest.view(new TreeQuery(partition, 2, 2, (iteration >>> 6) & 255), 1);
     }
 
     /**
@@ -119,10 +121,10 @@ public class MerkleBenchmark {
         int index = 0;
         for (int level = 0; level < TREE_DEPTH; level++) {
             TreeQuery query = new TreeQuery(partition, 2, level, index);
-            List<VersionDigest> own = peer.view(query, 1).children();
-            List<VersionDigest> others = comparand.view(query, 1).children();
+            List<VersionDigest> changedDigests = changedForest.view(query, 1).children();
+            List<VersionDigest> unchangedDigests = unchangedForest.view(query, 1).children();
             int child = 0;
-            while (own.get(child).equals(others.get(child))) {
+            while (changedDigests.get(child).equals(unchangedDigests.get(child))) {
                 child++;
             }
             index = index * TreeShape.FAN_OUT + child;

@@ -55,7 +55,7 @@ public class PaxosDecisionBenchmark {
     public int voters;
 
     private final SortedMap<NodeId, ReplicatedLog> nodes = new TreeMap<>();
-    private final Deque<Delivery> inProgress = new ArrayDeque<>();
+    private final Deque<Delivery> pendingMessages = new ArrayDeque<>();
     private final Bytes command = Bytes.copyOf(new byte[COMMAND_BYTES]);
     private NodeId leader = new NodeId("n1");
     private long nowNanos;
@@ -74,7 +74,7 @@ public class PaxosDecisionBenchmark {
         Snapshot initial = Snapshot.initial(Voters.initial(initialMembers), Bytes.EMPTY);
         for (NodeId id : initialMembers) {
             RandomGenerator random = new SplittableRandom(id.hashCode());
-            LogState state = PaxosLog.begin(initial, random);
+            LogState state = PaxosLog.initialState(initial, random);
             nodes.put(
                     id,
                     PaxosLog.open(
@@ -83,8 +83,8 @@ public class PaxosDecisionBenchmark {
         NodeId elected = null;
         while (elected == null) {
             nowNanos += TICK_NANOS;
-            nodes.forEach((id, node) -> act(id, node.tick(nowNanos)));
-            settle();
+            nodes.forEach((id, node) -> applyEffects(id, node.tick(nowNanos)));
+            deliverAll();
             elected = nodes.firstEntry().getValue().leader(nowNanos);
         }
         leader = elected;
@@ -98,32 +98,32 @@ public class PaxosDecisionBenchmark {
             throw new IllegalStateException("nobody leads");
         }
         int before = decisions;
-        Entry entry = new Entry.Command(node.nextId(), command);
-        act(leader, node.propose(entry, Long.MAX_VALUE / 2, nowNanos));
-        settle();
+        Entry entry = new Entry.Command(node.newProposalId(), command);
+        applyEffects(leader, node.propose(entry, Long.MAX_VALUE / 2, nowNanos));
+        deliverAll();
         if (decisions == before) {
             throw new IllegalStateException("nothing was chosen");
         }
         return decisions;
     }
 
-    private void settle() {
-        for (Delivery next = inProgress.poll(); next != null; next = inProgress.poll()) {
+    private void deliverAll() {
+        for (Delivery next = pendingMessages.poll(); next != null; next = pendingMessages.poll()) {
             ReplicatedLog node = nodes.get(next.to());
             if (node != null) {
-                act(next.to(), node.receive(next.from(), next.message(), nowNanos));
+                applyEffects(next.to(), node.receive(next.from(), next.message(), nowNanos));
             }
         }
     }
 
-    private void act(NodeId id, Effects effects) {
-        for (LogNotification notice : effects.then().notices()) {
-            if (notice instanceof ProposalOutcome) {
+    private void applyEffects(NodeId id, Effects effects) {
+        for (LogNotification notification : effects.afterPersist().notifications()) {
+            if (notification instanceof ProposalOutcome) {
                 decisions++;
             }
         }
-        for (Effects.Send send : effects.then().sends()) {
-            inProgress.add(new Delivery(id, send.to(), send.message()));
+        for (Effects.Send send : effects.afterPersist().sends()) {
+            pendingMessages.add(new Delivery(id, send.to(), send.message()));
         }
     }
 

@@ -34,7 +34,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class PreferenceListBenchmark {
     private static final Partitioner PARTITIONER = new Partitioner(64);
     private static final int KEYS = 1 << 12;
-    private static final int COPIES = 3;
+    private static final int REPLICA_COUNT = 3;
 
     /** How many members the ring has. */
     @Param({"3", "9"})
@@ -49,7 +49,7 @@ public class PreferenceListBenchmark {
 
     /** Founds the ring. */
     @Setup
-    public void found() {
+    public void createRingAndKeys() {
         List<Member> initialMembers = new ArrayList<>();
         for (int i = 1; i <= members; i++) {
             initialMembers.add(Member.of(new NodeId("n" + i)));
@@ -67,7 +67,7 @@ public class PreferenceListBenchmark {
     /** From a key whose hash is known to its list. */
     @Benchmark
     public PreferenceList list() {
-        return ring.preferenceList(PARTITIONER.of(keys[next++ & (KEYS - 1)]), COPIES);
+        return ring.preferenceList(PARTITIONER.of(keys[next++ & (KEYS - 1)]), REPLICA_COUNT);
     }
 
     /** From there to the targets of a request while all members can be reached. */

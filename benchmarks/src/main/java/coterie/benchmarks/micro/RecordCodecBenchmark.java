@@ -26,20 +26,21 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public class RecordCodecBenchmark {
-    private static final int COPIES = 3;
+    private static final int REPLICA_COUNT = 3;
 
     /** How many values of 1 KiB the record holds. */
     @Param({"1", "3"})
     public int siblings;
 
     private final Output out = new Output();
-    private StoredRecord stored = new StoredRecord(SiblingFixtures.siblings(1), COPIES, null, true);
+    private StoredRecord stored =
+            new StoredRecord(SiblingFixtures.siblings(1), REPLICA_COUNT, null, true);
     private ByteBuffer bytes = ByteBuffer.allocateDirect(0);
 
     /** Makes the record and its bytes, which lie off the heap as they do in LMDB's map. */
     @Setup
-    public void write() {
-        stored = new StoredRecord(SiblingFixtures.siblings(siblings), COPIES, null, true);
+    public void createRecord() {
+        stored = new StoredRecord(SiblingFixtures.siblings(siblings), REPLICA_COUNT, null, true);
         out.clear();
         RecordCodec.encode(out, stored);
         bytes = ByteBuffer.allocateDirect(out.size()).put(out.array(), 0, out.size()).flip();

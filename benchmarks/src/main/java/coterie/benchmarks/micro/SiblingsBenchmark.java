@@ -28,35 +28,35 @@ public class SiblingsBenchmark {
     @Param({"1", "3", "20"})
     public int siblings;
 
-    private Siblings held = Siblings.NONE;
-    private Siblings behind = Siblings.NONE;
-    private CausalContext seen = CausalContext.EMPTY;
-    private Sibling next = SiblingFixtures.sibling(1, 1);
+    private Siblings current = Siblings.NONE;
+    private Siblings stale = Siblings.NONE;
+    private CausalContext context = CausalContext.EMPTY;
+    private Sibling newSibling = SiblingFixtures.sibling(1, 1);
 
     /** Makes a replica with so many siblings, and one that lacks the last of them. */
     @Setup
-    public void write() {
-        behind = SiblingFixtures.siblings(siblings - 1);
-        held = SiblingFixtures.siblings(siblings);
-        seen = held.context();
-        next = SiblingFixtures.sibling(siblings + 1, siblings + 1);
+    public void createReplicas() {
+        stale = SiblingFixtures.siblings(siblings - 1);
+        current = SiblingFixtures.siblings(siblings);
+        context = current.context();
+        newSibling = SiblingFixtures.sibling(siblings + 1, siblings + 1);
     }
 
     /** A write that supersedes all siblings. */
     @Benchmark
     public Siblings writeThatCoversAll() {
-        return held.write(seen, next);
+        return current.write(context, newSibling);
     }
 
     /** A replica that lacks one sibling takes it in. */
     @Benchmark
     public Siblings mergeOfOneMore() {
-        return behind.merge(held);
+        return stale.merge(current);
     }
 
     /** Two replicas that are equal, as most are. */
     @Benchmark
     public Siblings mergeOfEquals() {
-        return held.merge(held);
+        return current.merge(current);
     }
 }

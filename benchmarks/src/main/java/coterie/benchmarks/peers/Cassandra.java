@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a three-node Cassandra 5 cluster from its jars. */
 public final class Cassandra extends ExternalStore {
-    private static final String LOGGING =
+    private static final String LOGBACK_CONFIG =
             """
             <configuration>
               <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
@@ -27,7 +27,7 @@ public final class Cassandra extends ExternalStore {
             """;
 
     /** What it reaches into of the JDK. */
-    private static final List<String> OPENED =
+    private static final List<String> OPENED_PACKAGES =
             List.of(
                     "java.io",
                     "java.lang",
@@ -61,20 +61,20 @@ public final class Cassandra extends ExternalStore {
     }
 
     @Override
-    public String terms() throws IOException {
+    public String describeSetup() throws IOException {
         return jar("cassandra-all").getFileName()
                 + ", heaps of 2 GiB, G1, `commitlog_sync: group` every 2 ms; "
                 + "prepared statements at `QUORUM`, at any node";
     }
 
     @Override
-    public @Nullable String lack() {
+    public @Nullable String installCommandIfMissing() {
         return Files.isDirectory(jars) ? null : "mvn -f benchmarks/cassandra.xml";
     }
 
     private Path jar(String artifact) throws IOException {
-        try (Stream<Path> all = Files.list(jars)) {
-            return all.filter(jar -> jar.getFileName().toString().startsWith(artifact + "-"))
+        try (Stream<Path> files = Files.list(jars)) {
+            return files.filter(jar -> jar.getFileName().toString().startsWith(artifact + "-"))
                     .findFirst()
                     .orElseThrow(() -> new IOException(jars + " has no jar of " + artifact));
         }
@@ -82,27 +82,27 @@ public final class Cassandra extends ExternalStore {
 
     @Override
     public SystemUnderTest start(ProcessCluster cluster) throws IOException, InterruptedException {
-        List<Endpoint> ports = loopback(Ports.free(2 * NODES));
+        List<Endpoint> endpoints = loopback(Ports.findFree(2 * NODES));
         for (int node = 0; node < NODES; node++) {
             Path directory = directory(cluster, node);
-            Files.writeString(directory.resolve("cassandra.yaml"), settings(ports, node));
-            Files.writeString(directory.resolve("logback.xml"), LOGGING);
+            Files.writeString(directory.resolve("cassandra.yaml"), settings(endpoints, node));
+            Files.writeString(directory.resolve("logback.xml"), LOGBACK_CONFIG);
             launch(cluster, command());
-            await(cluster, node, "Startup complete");
+            awaitLogMessage(cluster, node, "Startup complete");
         }
-        CqlClientCodec.define(ports.getFirst());
-        CqlClientCodec.Statements statements = prepare(ports.getFirst());
-        for (Endpoint node : ports.subList(1, NODES)) {
+        CqlClientCodec.createSchema(endpoints.getFirst());
+        CqlClientCodec.Statements statements = prepare(endpoints.getFirst());
+        for (Endpoint node : endpoints.subList(1, NODES)) {
             prepare(node);
         }
         return new SystemUnderTest(
-                ports.subList(0, NODES),
-                new Routing.Spread(NODES),
+                endpoints.subList(0, NODES),
+                new Routing.PerClient(NODES),
                 cluster.cpuTime(),
                 (_, _, _, values) -> new CqlClientCodec(values, statements));
     }
 
-    private static String settings(List<Endpoint> ports, int node) {
+    private static String settings(List<Endpoint> endpoints, int node) {
         return """
         cluster_name: bench
         partitioner: org.apache.cassandra.dht.Murmur3Partitioner
@@ -122,9 +122,9 @@ public final class Cassandra extends ExternalStore {
         """
                 .formatted(
                         HOST,
-                        ports.get(node).port(),
-                        ports.get(NODES + node).port(),
-                        ports.get(NODES));
+                        endpoints.get(node).port(),
+                        endpoints.get(NODES + node).port(),
+                        endpoints.get(NODES));
     }
 
     private List<String> command() throws IOException {
@@ -140,7 +140,8 @@ public final class Cassandra extends ExternalStore {
                                 "-Dcassandra-foreground=yes",
                                 "-Dcassandra.storagedir=.",
                                 "-Dcassandra.skip_wait_for_gossip_to_settle=0"));
-        OPENED.forEach(name -> command.add("--add-opens=java.base/" + name + "=ALL-UNNAMED"));
+        OPENED_PACKAGES.forEach(
+                name -> command.add("--add-opens=java.base/" + name + "=ALL-UNNAMED"));
         command.addAll(
                 List.of("-cp", ".:" + jars + "/*", "org.apache.cassandra.service.CassandraDaemon"));
         return command;

@@ -19,9 +19,9 @@ import java.util.List;
  * statements at QUORUM.
  */
 final class CqlClientCodec extends FramedClientCodec {
-    private static final int HEAD_BYTES = 9;
-    private static final int OPCODE_AT = 4;
-    private static final int LENGTH_AT = 5;
+    private static final int HEADER_BYTES = 9;
+    private static final int OPCODE_OFFSET = 4;
+    private static final int LENGTH_OFFSET = 5;
     private static final int VERSION = 4;
     private static final byte ERROR = 0;
     private static final byte STARTUP = 1;
@@ -45,15 +45,19 @@ final class CqlClientCodec extends FramedClientCodec {
     }
 
     /** Makes the table. */
-    static void define(Endpoint node) throws IOException {
+    static void createSchema(Endpoint node) throws IOException {
         try (SocketChannel channel = SocketChannel.open(node.address())) {
-            greet(channel);
+            handshake(channel);
             for (String definition :
                     List.of(
                             "KEYSPACE b WITH replication = "
                                     + "{'class':'SimpleStrategy','replication_factor':3}",
                             "TABLE b.t (k blob PRIMARY KEY, v blob)")) {
-                call(channel, text(QUERY, "CREATE " + definition).putShort(QUORUM).put((byte) 0));
+                call(
+                        channel,
+                        statementFrame(QUERY, "CREATE " + definition)
+                                .putShort(QUORUM)
+                                .put((byte) 0));
             }
         }
     }
@@ -61,7 +65,7 @@ final class CqlClientCodec extends FramedClientCodec {
     /** Prepares the statements at a node. */
     static Statements prepare(Endpoint node) throws IOException {
         try (SocketChannel channel = SocketChannel.open(node.address())) {
-            greet(channel);
+            handshake(channel);
             return new Statements(
                     prepare(channel, "SELECT v FROM b.t WHERE k = ?"),
                     prepare(channel, "INSERT INTO b.t (k, v) VALUES (?, ?)"));
@@ -69,37 +73,37 @@ final class CqlClientCodec extends FramedClientCodec {
     }
 
     private static ByteBuffer prepare(SocketChannel channel, String statement) throws IOException {
-        ByteBuffer result = call(channel, text(PREPARE, statement));
+        ByteBuffer result = call(channel, statementFrame(PREPARE, statement));
         return result.slice(Integer.BYTES, Short.BYTES + result.getShort(Integer.BYTES));
     }
 
-    private static void greet(SocketChannel channel) throws IOException {
-        ByteBuffer request = begin(ByteBuffer.allocate(64), STARTUP).putShort((short) 1);
+    private static void handshake(SocketChannel channel) throws IOException {
+        ByteBuffer request = beginFrame(ByteBuffer.allocate(64), STARTUP).putShort((short) 1);
         for (String word : List.of("CQL_VERSION", "3.0.0")) {
             request.putShort((short) word.length()).put(word.getBytes(US_ASCII));
         }
         call(channel, request);
     }
 
-    private static ByteBuffer text(byte opcode, String statement) {
-        return begin(ByteBuffer.allocate(64 + statement.length()), opcode)
+    private static ByteBuffer statementFrame(byte opcode, String statement) {
+        return beginFrame(ByteBuffer.allocate(64 + statement.length()), opcode)
                 .putInt(statement.length())
                 .put(statement.getBytes(US_ASCII));
     }
 
-    private static ByteBuffer begin(ByteBuffer request, byte opcode) {
+    private static ByteBuffer beginFrame(ByteBuffer request, byte opcode) {
         return request.putInt(VERSION << 24).put(opcode).putInt(0);
     }
 
-    private static ByteBuffer end(ByteBuffer request) {
-        return request.putInt(LENGTH_AT, request.position() - HEAD_BYTES);
+    private static ByteBuffer endFrame(ByteBuffer request) {
+        return request.putInt(LENGTH_OFFSET, request.position() - HEADER_BYTES);
     }
 
     private static ByteBuffer call(SocketChannel channel, ByteBuffer request) throws IOException {
-        channel.write(end(request).flip());
+        channel.write(endFrame(request).flip());
         channel.socket().setSoTimeout(TIMEOUT_MILLIS);
         DataInputStream in = new DataInputStream(channel.socket().getInputStream());
-        in.skipNBytes(OPCODE_AT);
+        in.skipNBytes(OPCODE_OFFSET);
         byte opcode = in.readByte();
         byte[] body = in.readNBytes(in.readInt());
         if (opcode == ERROR) {
@@ -112,7 +116,7 @@ final class CqlClientCodec extends FramedClientCodec {
     @Override
     public boolean connect(SocketChannel channel, InetSocketAddress address) throws IOException {
         channel.connect(address);
-        greet(channel);
+        handshake(channel);
         channel.configureBlocking(false);
         return true;
     }
@@ -120,7 +124,7 @@ final class CqlClientCodec extends FramedClientCodec {
     @Override
     public void encode(ClientOperation operation, ByteBuffer request) {
         isWrite = operation.kind() == ClientOperation.Kind.WRITE;
-        begin(request, EXECUTE)
+        beginFrame(request, EXECUTE)
                 .put((isWrite ? statements.write() : statements.read()).duplicate())
                 .putShort(QUORUM)
                 .put(VALUES_WITHOUT_METADATA)
@@ -129,19 +133,19 @@ final class CqlClientCodec extends FramedClientCodec {
         if (isWrite) {
             values.putNext(request.putInt(values.length()));
         }
-        end(request);
+        endFrame(request);
     }
 
     @Override
     int frameBytes(ByteBuffer bytes) {
-        return HEAD_BYTES + (bytes.limit() < HEAD_BYTES ? 0 : bytes.getInt(LENGTH_AT));
+        return HEADER_BYTES + (bytes.limit() < HEADER_BYTES ? 0 : bytes.getInt(LENGTH_OFFSET));
     }
 
     @Override
-    ServerResponse take(ByteBuffer frame) {
-        if (frame.get(OPCODE_AT) == ERROR) {
-            return failed("error " + Integer.toHexString(frame.getInt(HEAD_BYTES)));
+    ServerResponse decodeFrame(ByteBuffer frame) {
+        if (frame.get(OPCODE_OFFSET) == ERROR) {
+            return failureResponse("error " + Integer.toHexString(frame.getInt(HEADER_BYTES)));
         }
-        return isWrite ? WRITTEN : read(frame.limit(), values);
+        return isWrite ? WRITTEN : readResponse(frame.limit(), values);
     }
 }

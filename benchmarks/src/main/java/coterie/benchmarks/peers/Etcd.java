@@ -21,46 +21,46 @@ public final class Etcd extends ExternalStore {
     }
 
     @Override
-    public String terms() throws IOException {
+    public String describeSetup() throws IOException {
         return versionOf("etcd")
                 + ", defaults; puts and linearizable reads over gRPC, at any member";
     }
 
     @Override
-    public @Nullable String lack() {
+    public @Nullable String installCommandIfMissing() {
         return isOnPath("etcd") ? null : "apt-get install etcd-server";
     }
 
     @Override
     public SystemUnderTest start(ProcessCluster cluster) throws IOException, InterruptedException {
-        List<Endpoint> ports = loopback(Ports.free(2 * NODES));
+        List<Endpoint> endpoints = loopback(Ports.findFree(2 * NODES));
         String members =
                 IntStream.range(0, NODES)
-                        .mapToObj(node -> "e" + node + "=http://" + ports.get(NODES + node))
+                        .mapToObj(node -> "e" + node + "=http://" + endpoints.get(NODES + node))
                         .collect(Collectors.joining(","));
         for (int node = 0; node < NODES; node++) {
-            String client = "http://" + ports.get(node);
-            String peer = "http://" + ports.get(NODES + node);
+            String clientUrl = "http://" + endpoints.get(node);
+            String peerUrl = "http://" + endpoints.get(NODES + node);
             launch(
                     cluster,
                     List.of(
                             "etcd",
                             "--name=e" + node,
-                            "--listen-client-urls=" + client,
-                            "--advertise-client-urls=" + client,
-                            "--listen-peer-urls=" + peer,
-                            "--initial-advertise-peer-urls=" + peer,
+                            "--listen-client-urls=" + clientUrl,
+                            "--advertise-client-urls=" + clientUrl,
+                            "--listen-peer-urls=" + peerUrl,
+                            "--initial-advertise-peer-urls=" + peerUrl,
                             "--initial-cluster=" + members,
                             // It keeps every revision, and would reject writes beyond 2 GiB of
                             // them.
                             "--quota-backend-bytes=" + (8L << 30)));
         }
         for (int node = 0; node < NODES; node++) {
-            await(cluster, node, "ready to serve client requests");
+            awaitLogMessage(cluster, node, "ready to serve client requests");
         }
         return new SystemUnderTest(
-                ports.subList(0, NODES),
-                new Routing.Spread(NODES),
+                endpoints.subList(0, NODES),
+                new Routing.PerClient(NODES),
                 cluster.cpuTime(),
                 (_, _, _, values) -> new GrpcClientCodec(values));
     }

@@ -30,10 +30,10 @@ public abstract class ExternalStore {
     public abstract String name();
 
     /** Its version, and how it is set up and asked. */
-    public abstract String terms() throws IOException;
+    public abstract String describeSetup() throws IOException;
 
     /** How to install it, or null where it is there. */
-    public abstract @Nullable String lack();
+    public abstract @Nullable String installCommandIfMissing();
 
     /** Starts three nodes, and returns once each serves. */
     public abstract SystemUnderTest start(ProcessCluster cluster)
@@ -45,14 +45,14 @@ public abstract class ExternalStore {
     }
 
     static String versionOf(String program) throws IOException {
-        String said =
+        String output =
                 new String(
                         new ProcessBuilder(program, "--version")
                                 .start()
                                 .getInputStream()
                                 .readAllBytes(),
                         UTF_8);
-        return said.replaceFirst("(?s).*?(\\d+\\.[\\d.]+).*", "$1");
+        return output.replaceFirst("(?s).*?(\\d+\\.[\\d.]+).*", "$1");
     }
 
     static List<Endpoint> loopback(List<Integer> ports) {
@@ -74,13 +74,13 @@ public abstract class ExternalStore {
     }
 
     /** Waits until a node's log says so. */
-    final void await(ProcessCluster cluster, int node, String words)
+    final void awaitLogMessage(ProcessCluster cluster, int node, String text)
             throws IOException, InterruptedException {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         Path log = directory(cluster, node).resolve("log");
-        while (!Files.readString(log, ISO_8859_1).contains(words)) {
+        while (!Files.readString(log, ISO_8859_1).contains(text)) {
             if (cluster.processes().get(node).waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-                    || System.nanoTime() - begun > TIMEOUT.toNanos()) {
+                    || System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
                 List<String> lines = Files.readAllLines(log, ISO_8859_1);
                 throw new IOException(
                         name()

@@ -12,7 +12,7 @@ abstract class FramedClientCodec implements WireProtocol.ClientCodec {
     static final ServerResponse WRITTEN = new ServerResponse(204, 0, null, null);
     static final ServerResponse ABSENT = new ServerResponse(404, 0, null, null);
 
-    private ByteBuffer held = ByteBuffer.allocate(0);
+    private ByteBuffer partialFrame = ByteBuffer.allocate(0);
 
     /**
      * The length of the frame with which the bytes begin, or more than there are where they do not
@@ -21,35 +21,35 @@ abstract class FramedClientCodec implements WireProtocol.ClientCodec {
     abstract int frameBytes(ByteBuffer bytes);
 
     /** Takes a frame, and returns the answer if it ends one. */
-    abstract @Nullable ServerResponse take(ByteBuffer frame) throws IOException;
+    abstract @Nullable ServerResponse decodeFrame(ByteBuffer frame) throws IOException;
 
     @Override
     public final @Nullable ServerResponse decode(ByteBuffer input) throws IOException {
         ByteBuffer bytes =
-                held.hasRemaining()
-                        ? ByteBuffer.allocate(held.remaining() + input.remaining())
-                                .put(held)
+                partialFrame.hasRemaining()
+                        ? ByteBuffer.allocate(partialFrame.remaining() + input.remaining())
+                                .put(partialFrame)
                                 .put(input)
                                 .flip()
                         : input.slice();
-        ServerResponse answer = null;
+        ServerResponse response = null;
         for (int length = frameBytes(bytes); length <= bytes.limit(); length = frameBytes(bytes)) {
-            ServerResponse ended = take(bytes.slice(0, length));
-            answer = ended == null ? answer : ended;
+            ServerResponse decoded = decodeFrame(bytes.slice(0, length));
+            response = decoded == null ? response : decoded;
             bytes = bytes.position(length).slice();
         }
-        held = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
-        return answer;
+        partialFrame = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
+        return response;
     }
 
     /** A read has found its value where the answer is long enough to hold it. */
-    static ServerResponse read(int answerBytes, PayloadGenerator values) {
-        return answerBytes > values.length()
+    static ServerResponse readResponse(int responseBytes, PayloadGenerator values) {
+        return responseBytes > values.length()
                 ? new ServerResponse(200, values.length(), null, null)
                 : ABSENT;
     }
 
-    static ServerResponse failed(String why) {
-        return new ServerResponse(503, 0, null, why);
+    static ServerResponse failureResponse(String reason) {
+        return new ServerResponse(503, 0, null, reason);
     }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * 16 KiB.
  */
 final class GrpcClientCodec extends FramedClientCodec {
-    private static final int HEAD_BYTES = 9;
+    private static final int HEADER_BYTES = 9;
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int RESET = 3;
@@ -38,34 +38,34 @@ final class GrpcClientCodec extends FramedClientCodec {
     private static final int WINDOW_BYTES = 2_000_000_000;
 
     /** The tags of protobuf's fields 1 and 2, each of bytes. */
-    private static final byte KEY = 0x0a;
+    private static final byte KEY_TAG = 0x0a;
 
-    private static final byte VALUE = 0x12;
+    private static final byte VALUE_TAG = 0x12;
 
     private static final Http2Headers PUT = headers("Put");
     private static final Http2Headers RANGE = headers("Range");
 
     private final PayloadGenerator values;
-    private final byte[] valueHead;
+    private final byte[] valuePrefix;
     private final Http2HeadersEncoder hpack = new DefaultHttp2HeadersEncoder();
     private final ByteBuf encoded = Unpooled.buffer();
 
     /** What is owed to the server leaves with the next request. */
-    private final ByteBuffer owed = ByteBuffer.allocate(1_024);
+    private final ByteBuffer pendingFrames = ByteBuffer.allocate(1_024);
 
-    private int stream = -1;
-    private int answerBytes;
+    private int streamId = -1;
+    private int responseBytes;
     private boolean isWrite;
 
     GrpcClientCodec(PayloadGenerator values) {
         this.values = values;
-        Output head = new Output();
-        head.u8(VALUE);
-        head.varint(values.length());
-        valueHead = head.toBytes();
-        owed.put("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
-        frame(owed, 0, SETTINGS, 0, 0);
-        frame(owed, Integer.BYTES, WINDOW_UPDATE, 0, 0).putInt(WINDOW_BYTES);
+        Output prefix = new Output();
+        prefix.u8(VALUE_TAG);
+        prefix.varint(values.length());
+        valuePrefix = prefix.toBytes();
+        pendingFrames.put("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
+        putFrameHeader(pendingFrames, 0, SETTINGS, 0, 0);
+        putFrameHeader(pendingFrames, Integer.BYTES, WINDOW_UPDATE, 0, 0).putInt(WINDOW_BYTES);
     }
 
     private static Http2Headers headers(String call) {
@@ -78,59 +78,62 @@ final class GrpcClientCodec extends FramedClientCodec {
                 .set("te", "trailers");
     }
 
-    private static ByteBuffer frame(ByteBuffer out, int length, int type, int flags, int stream) {
-        return out.putInt((length << 8) | type).put((byte) flags).putInt(stream);
+    private static ByteBuffer putFrameHeader(
+            ByteBuffer out, int length, int type, int flags, int streamId) {
+        return out.putInt((length << 8) | type).put((byte) flags).putInt(streamId);
     }
 
     @Override
     public void encode(ClientOperation operation, ByteBuffer request) {
         isWrite = operation.kind() == ClientOperation.Kind.WRITE;
-        answerBytes = 0;
-        stream += 2;
-        request.put(owed.flip());
-        owed.clear();
+        responseBytes = 0;
+        streamId += 2;
+        request.put(pendingFrames.flip());
+        pendingFrames.clear();
         try {
-            hpack.encodeHeaders(stream, isWrite ? PUT : RANGE, encoded.clear());
+            hpack.encodeHeaders(streamId, isWrite ? PUT : RANGE, encoded.clear());
         } catch (Http2Exception e) {
             throw new IllegalStateException(e);
         }
-        frame(request, encoded.readableBytes(), HEADERS, END_HEADERS, stream)
+        putFrameHeader(request, encoded.readableBytes(), HEADERS, END_HEADERS, streamId)
                 .put(encoded.nioBuffer());
-        int message =
-                2 + PayloadGenerator.KEY_BYTES + (isWrite ? valueHead.length + values.length() : 0);
-        frame(request, 1 + Integer.BYTES + message, DATA, END_STREAM, stream)
+        int messageBytes =
+                2
+                        + PayloadGenerator.KEY_BYTES
+                        + (isWrite ? valuePrefix.length + values.length() : 0);
+        putFrameHeader(request, 1 + Integer.BYTES + messageBytes, DATA, END_STREAM, streamId)
                 .put((byte) 0)
-                .putInt(message);
+                .putInt(messageBytes);
         PayloadGenerator.putKey(
-                operation.key(), request.put(KEY).put((byte) PayloadGenerator.KEY_BYTES));
+                operation.key(), request.put(KEY_TAG).put((byte) PayloadGenerator.KEY_BYTES));
         if (isWrite) {
-            values.putNext(request.put(valueHead));
+            values.putNext(request.put(valuePrefix));
         }
     }
 
     @Override
     int frameBytes(ByteBuffer bytes) {
-        return HEAD_BYTES + (bytes.limit() < HEAD_BYTES ? 0 : bytes.getInt(0) >>> 8);
+        return HEADER_BYTES + (bytes.limit() < HEADER_BYTES ? 0 : bytes.getInt(0) >>> 8);
     }
 
     @Override
-    @Nullable ServerResponse take(ByteBuffer frame) throws IOException {
+    @Nullable ServerResponse decodeFrame(ByteBuffer frame) throws IOException {
         int type = frame.get(3);
         int flags = frame.get(4);
-        ByteBuffer payload = frame.position(HEAD_BYTES);
+        ByteBuffer payload = frame.position(HEADER_BYTES);
         if (type == DATA) {
-            answerBytes += payload.remaining();
+            responseBytes += payload.remaining();
         } else if (type == SETTINGS && flags != ACK) {
-            frame(owed, 0, SETTINGS, ACK, 0);
+            putFrameHeader(pendingFrames, 0, SETTINGS, ACK, 0);
         } else if (type == PING && flags != ACK) {
-            frame(owed, payload.remaining(), PING, ACK, 0).put(payload);
+            putFrameHeader(pendingFrames, payload.remaining(), PING, ACK, 0).put(payload);
         } else if (type == RESET || type == GO_AWAY) {
             throw new IOException("etcd has ended the stream");
         } else if (type == HEADERS && (flags & END_STREAM) != 0) {
             // A call that fails has trailers and no message.
-            return answerBytes == 0
-                    ? failed("refused")
-                    : isWrite ? WRITTEN : read(answerBytes, values);
+            return responseBytes == 0
+                    ? failureResponse("refused")
+                    : isWrite ? WRITTEN : readResponse(responseBytes, values);
         }
         return null;
     }

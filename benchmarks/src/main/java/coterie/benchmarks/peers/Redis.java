@@ -22,20 +22,20 @@ public final class Redis extends ExternalStore {
     }
 
     @Override
-    public String terms() throws IOException {
+    public String describeSetup() throws IOException {
         return versionOf(PROGRAM)
                 + ", `appendfsync always`, `SET` with `WAIT 1`. Its guarantees are weaker: a read"
                 + " asks only the primary, and `WAIT` does not confirm that the replica has synced";
     }
 
     @Override
-    public @Nullable String lack() {
+    public @Nullable String installCommandIfMissing() {
         return isOnPath(PROGRAM) ? null : "apt-get install redis-server";
     }
 
     @Override
     public SystemUnderTest start(ProcessCluster cluster) throws IOException, InterruptedException {
-        List<Endpoint> ports = loopback(Ports.free(NODES));
+        List<Endpoint> endpoints = loopback(Ports.findFree(NODES));
         for (int node = 0; node < NODES; node++) {
             Files.writeString(
                     directory(cluster, node).resolve("redis.conf"),
@@ -50,19 +50,22 @@ public final class Redis extends ExternalStore {
                     """
                             .formatted(
                                     HOST,
-                                    ports.get(node).port(),
+                                    endpoints.get(node).port(),
                                     node == 0
                                             ? ""
-                                            : "replicaof " + HOST + " " + ports.getFirst().port()));
+                                            : "replicaof "
+                                                    + HOST
+                                                    + " "
+                                                    + endpoints.getFirst().port()));
             launch(cluster, List.of(PROGRAM, "redis.conf"));
-            await(
+            awaitLogMessage(
                     cluster,
                     node,
                     node == 0 ? "Ready to accept connections" : "Finished with success");
         }
         return new SystemUnderTest(
-                ports.subList(0, 1),
-                new Routing.Spread(1),
+                endpoints.subList(0, 1),
+                new Routing.PerClient(1),
                 cluster.cpuTime(),
                 (_, _, _, values) -> new RespClientCodec(values));
     }

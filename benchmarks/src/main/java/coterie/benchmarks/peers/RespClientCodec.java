@@ -11,18 +11,20 @@ import org.jspecify.annotations.Nullable;
 
 /** A client codec for Redis: GET, and SET followed by a WAIT for one replica. */
 final class RespClientCodec extends FramedClientCodec {
-    private static final String KEY = "$" + PayloadGenerator.KEY_BYTES + "\r\n";
-    private static final byte[] GET = ("*2\r\n$3\r\nGET\r\n" + KEY).getBytes(US_ASCII);
-    private static final byte[] SET = ("*3\r\n$3\r\nSET\r\n" + KEY).getBytes(US_ASCII);
+    private static final String KEY_LENGTH_PREFIX = "$" + PayloadGenerator.KEY_BYTES + "\r\n";
+    private static final byte[] GET =
+            ("*2\r\n$3\r\nGET\r\n" + KEY_LENGTH_PREFIX).getBytes(US_ASCII);
+    private static final byte[] SET =
+            ("*3\r\n$3\r\nSET\r\n" + KEY_LENGTH_PREFIX).getBytes(US_ASCII);
     private static final byte[] WAIT = "\r\nWAIT 1 5000".getBytes(US_ASCII);
-    private static final byte[] END = "\r\n".getBytes(US_ASCII);
+    private static final byte[] CRLF = "\r\n".getBytes(US_ASCII);
 
     private final PayloadGenerator values;
-    private final byte[] valueHead;
+    private final byte[] valuePrefix;
 
     RespClientCodec(PayloadGenerator values) {
         this.values = values;
-        this.valueHead = ("\r\n$" + values.length() + "\r\n").getBytes(US_ASCII);
+        this.valuePrefix = ("\r\n$" + values.length() + "\r\n").getBytes(US_ASCII);
     }
 
     @Override
@@ -30,10 +32,10 @@ final class RespClientCodec extends FramedClientCodec {
         boolean isWrite = operation.kind() == ClientOperation.Kind.WRITE;
         PayloadGenerator.putKey(operation.key(), request.put(isWrite ? SET : GET));
         if (isWrite) {
-            values.putNext(request.put(valueHead));
+            values.putNext(request.put(valuePrefix));
             request.put(WAIT);
         }
-        request.put(END);
+        request.put(CRLF);
     }
 
     @Override
@@ -47,16 +49,16 @@ final class RespClientCodec extends FramedClientCodec {
                 + 1
                 + (hasValue
                         ? Integer.parseInt(US_ASCII.decode(bytes.slice(1, end - 2)).toString())
-                                + END.length
+                                + CRLF.length
                         : 0);
     }
 
     @Override
-    @Nullable ServerResponse take(ByteBuffer frame) throws IOException {
+    @Nullable ServerResponse decodeFrame(ByteBuffer frame) throws IOException {
         return switch (frame.get(0)) {
             case '+' -> null;
-            case ':' -> frame.get(1) == '0' ? failed("no replica") : WRITTEN;
-            case '$' -> read(frame.limit(), values);
+            case ':' -> frame.get(1) == '0' ? failureResponse("no replica") : WRITTEN;
+            case '$' -> readResponse(frame.limit(), values);
             default -> throw new IOException("Redis says " + US_ASCII.decode(frame));
         };
     }

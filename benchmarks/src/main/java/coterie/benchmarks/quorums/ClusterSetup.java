@@ -6,11 +6,12 @@ import java.util.Locale;
  * The configuration of a measured cluster.
  *
  * @param nodes the number of nodes
- * @param links the latency between them
- * @param fault the fault of the last node
+ * @param linkLatency the latency between them
+ * @param lastNodeCondition the fault of the last node
  * @param synced whether a write is acknowledged only after it is synced to disk
  */
-record ClusterSetup(int nodes, LatencyProfile links, NodeCondition fault, boolean synced) {
+record ClusterSetup(
+        int nodes, LatencyProfile linkLatency, NodeCondition lastNodeCondition, boolean synced) {
 
     ClusterSetup {
         if (nodes < 1 || nodes > 9) {
@@ -28,8 +29,8 @@ record ClusterSetup(int nodes, LatencyProfile links, NodeCondition fault, boolea
                 Locale.ROOT,
                 "%d nodes, links %s, %s, %s",
                 nodes,
-                links.label(),
-                fault.name().toLowerCase(Locale.ROOT),
+                linkLatency.label(),
+                lastNodeCondition.name().toLowerCase(Locale.ROOT),
                 durability());
     }
 }

@@ -36,82 +36,86 @@ final class CostBenchmarkRunner {
 
     private static final int SAMPLES_FOR_P999 = 1000;
 
-    private final Extent extent;
+    private final RunSettings settings;
     private final ProgressPrinter progress;
 
     /**
      * The number, concurrency and duration of the runs.
      *
      * @param runs of each case
-     * @param clients the number of clients for measuring throughput
-     * @param fewClients the number of clients for measuring latency
-     * @param measured the duration of each of these two measurements
-     * @param settling the warm-up before each
-     * @param heat how long the first cluster is loaded at the start, so that the JIT compiler has
-     *     seen every request type
+     * @param throughputClients the number of clients for measuring throughput
+     * @param latencyClients the number of clients for measuring latency
+     * @param duration the duration of each of these two measurements
+     * @param warmup the warm-up before each
+     * @param jitWarmup how long the first cluster is loaded at the start, so that the JIT compiler
+     *     has seen every request type
      */
-    record Extent(
+    record RunSettings(
             int runs,
-            int clients,
-            int fewClients,
-            Duration measured,
-            Duration settling,
-            Duration heat) {}
+            int throughputClients,
+            int latencyClients,
+            Duration duration,
+            Duration warmup,
+            Duration jitWarmup) {}
 
     /**
      * One section of the results.
      *
-     * @param shape the cluster configuration
+     * @param setup the cluster configuration
      * @param quorum which nodes' responses count
      */
-    record Part(ClusterSetup shape, Quorum.Kind quorum) {
+    record Section(ClusterSetup setup, Quorum.Kind quorum) {
 
         /** What is asked in it: all that its number of nodes allows and no smaller one does. */
         List<CostCase> cases() {
             List<CostCase> cases = new ArrayList<>();
             for (Request request : List.of(Request.READ, Request.WRITE)) {
-                QuorumSetting.LISTED.stream()
-                        .filter(choice -> choice.belongsTo(shape.nodes()))
-                        .map(choice -> request == Request.READ ? choice.read() : choice.write())
+                QuorumSetting.COST_TABLE_SETTINGS.stream()
+                        .filter(setting -> setting.isMeasuredOn(setup.nodes()))
+                        .map(setting ->
+                                request == Request.READ
+                                        ? setting.readQuorum()
+                                        : setting.writeQuorum())
                         .distinct()
-                        .forEach(need -> cases.add(of(request, need)));
+                        .forEach(quorumSize -> cases.add(caseFor(request, quorumSize)));
             }
-            for (CostCase.Row row : namedRows()) {
-                cases.add(of(row.read(), QuorumSize.STRONG));
-                cases.add(of(row.write(), QuorumSize.STRONG));
+            for (CostCase.Row row : sessionAndStrongRows()) {
+                cases.add(caseFor(row.read(), QuorumSize.MAJORITY_OF_THREE));
+                cases.add(caseFor(row.write(), QuorumSize.MAJORITY_OF_THREE));
             }
             return cases;
         }
 
-        CostCase of(Request request, QuorumSize need) {
-            return new CostCase(shape, quorum, request, need);
+        CostCase caseFor(Request request, QuorumSize quorumSize) {
+            return new CostCase(setup, quorum, request, quorumSize);
         }
 
         /** These rows are always strict and need synced disks, so one kind of part has them. */
-        List<CostCase.Row> namedRows() {
+        List<CostCase.Row> sessionAndStrongRows() {
             return quorum == Quorum.Kind.STRICT
-                            && shape.synced()
-                            && shape.nodes() == QuorumSize.STRONG.n()
+                            && setup.synced()
+                            && setup.nodes() == QuorumSize.MAJORITY_OF_THREE.n()
                     ? CostCase.Row.ALL
                     : List.of();
         }
     }
 
-    CostBenchmarkRunner(Extent extent, ProgressPrinter progress) {
-        this.extent = extent;
+    CostBenchmarkRunner(RunSettings settings, ProgressPrinter progress) {
+        this.settings = settings;
         this.progress = progress;
     }
 
     /** Measures; the prices come in the order of the parts. */
-    Map<CostCase, Runs<RequestCost>> measure(List<Part> parts) throws RunnerException {
+    Map<CostCase, Runs<RequestCost>> measure(List<Section> sections) throws RunnerException {
         Map<CostCase, Runs<RequestCost>> runs = new LinkedHashMap<>();
         try {
-            heat(parts.getFirst());
-            for (int run = 1; run <= extent.runs(); run++) {
-                for (Part part : parts) {
-                    progress.begins(part.shape() + ", " + part.quorum(), run, extent.runs());
-                    for (CostCase one : part.cases()) {
-                        runs.computeIfAbsent(one, _ -> new Runs<>()).add(measure(one));
+            warmUp(sections.getFirst());
+            for (int run = 1; run <= settings.runs(); run++) {
+                for (Section section : sections) {
+                    progress.announceRun(
+                            section.setup() + ", " + section.quorum(), run, settings.runs());
+                    for (CostCase costCase : section.cases()) {
+                        runs.computeIfAbsent(costCase, _ -> new Runs<>()).add(measure(costCase));
                     }
                 }
                 // The next run has fresh clusters even if there is but one shape.
@@ -123,36 +127,42 @@ final class CostBenchmarkRunner {
         return runs;
     }
 
-    private void heat(Part part) throws RunnerException {
-        progress.line("warming up");
-        long end = System.nanoTime() + extent.heat().toNanos();
+    private void warmUp(Section section) throws RunnerException {
+        progress.println("warming up");
+        long end = System.nanoTime() + settings.jitWarmup().toNanos();
         while (System.nanoTime() - end < 0) {
-            for (CostCase one : part.cases()) {
-                RequestCost _ = measure(one);
+            for (CostCase costCase : section.cases()) {
+                RequestCost _ = measure(costCase);
             }
         }
     }
 
-    private RequestCost measure(CostCase one) throws RunnerException {
-        RunResult many = measure(one, Mode.Throughput, extent.clients(), TimeUnit.SECONDS);
-        RunResult few = measure(one, Mode.SampleTime, extent.fewClients(), TimeUnit.MILLISECONDS);
-        double asked = many.getPrimaryResult().getScore();
-        Result<?> failures = many.getSecondaryResults().get("failed");
+    private RequestCost measure(CostCase costCase) throws RunnerException {
+        RunResult throughputRun =
+                measure(costCase, Mode.Throughput, settings.throughputClients(), TimeUnit.SECONDS);
+        RunResult latencyRun =
+                measure(
+                        costCase,
+                        Mode.SampleTime,
+                        settings.latencyClients(),
+                        TimeUnit.MILLISECONDS);
+        double attempted = throughputRun.getPrimaryResult().getScore();
+        Result<?> failures = throughputRun.getSecondaryResults().get("failed");
         double failed = failures == null ? 0 : failures.getScore();
-        Statistics latencies = few.getPrimaryResult().getStatistics();
+        Statistics latencies = latencyRun.getPrimaryResult().getStatistics();
         long samples = latencies.getN();
         return new RequestCost(
-                asked - failed,
-                asked == 0 ? 0 : failed / asked,
+                attempted - failed,
+                attempted == 0 ? 0 : failed / attempted,
                 samples,
                 latencies.getPercentile(50),
                 samples >= SAMPLES_FOR_P99 ? latencies.getPercentile(99) : Double.NaN,
                 samples >= SAMPLES_FOR_P999 ? latencies.getPercentile(99.9) : Double.NaN);
     }
 
-    private RunResult measure(CostCase one, Mode mode, int threads, TimeUnit unit)
+    private RunResult measure(CostCase costCase, Mode mode, int threads, TimeUnit unit)
             throws RunnerException {
-        ClusterSetup shape = one.shape();
+        ClusterSetup setup = costCase.setup();
         Collection<RunResult> results =
                 new Runner(
                                 new OptionsBuilder()
@@ -161,22 +171,22 @@ final class CostBenchmarkRunner {
                                                                 .getName()
                                                                 .replace(".", "\\.")
                                                         + "\\."
-                                                        + one.request().method()
+                                                        + costCase.request().benchmarkMethod()
                                                         + "$")
-                                        .param("nodes", Integer.toString(shape.nodes()))
-                                        .param("links", shape.links().label())
-                                        .param("fault", shape.fault().name())
-                                        .param("synced", Boolean.toString(shape.synced()))
-                                        .param("quorum", one.quorum().name())
-                                        .param("replicas", one.need().toString())
+                                        .param("nodes", Integer.toString(setup.nodes()))
+                                        .param("links", setup.linkLatency().label())
+                                        .param("fault", setup.lastNodeCondition().name())
+                                        .param("synced", Boolean.toString(setup.synced()))
+                                        .param("quorum", costCase.quorum().name())
+                                        .param("replicas", costCase.quorumSize().toString())
                                         .mode(mode)
                                         .threads(threads)
                                         .timeUnit(unit)
                                         .forks(0)
                                         .warmupIterations(1)
-                                        .warmupTime(time(extent.settling()))
+                                        .warmupTime(time(settings.warmup()))
                                         .measurementIterations(1)
-                                        .measurementTime(time(extent.measured()))
+                                        .measurementTime(time(settings.duration()))
                                         .shouldFailOnError(true)
                                         .verbosity(VerboseMode.SILENT)
                                         .build())

@@ -7,12 +7,12 @@ import java.util.Locale;
 /**
  * One case of the cost benchmark: a request type and quorum on one cluster configuration.
  *
- * @param shape the cluster configuration
+ * @param setup the cluster configuration
  * @param quorum which nodes' responses count
  * @param request the request type
- * @param need the number of replicas and of required responses
+ * @param quorumSize the number of replicas and of required responses
  */
-record CostCase(ClusterSetup shape, Quorum.Kind quorum, Request request, QuorumSize need) {
+record CostCase(ClusterSetup setup, Quorum.Kind quorum, Request request, QuorumSize quorumSize) {
 
     /** A named row of the results, for requests that are not a choice of N, R and W. */
     record Row(String name, Request read, Request write) {
@@ -36,7 +36,7 @@ record CostCase(ClusterSetup shape, Quorum.Kind quorum, Request request, QuorumS
         TRANSACTION;
 
         /** The benchmark's method. */
-        String method() {
+        String benchmarkMethod() {
             return switch (this) {
                 case READ, WRITE, SNAPSHOT, TRANSACTION -> label();
                 case SESSION_READ -> "sessionRead";

@@ -21,137 +21,146 @@ import java.util.function.ToDoubleFunction;
 final class CostCharts {
 
     /** The setting of which the others' circumstances are shown: it overlaps and bears a loss. */
-    private static final QuorumSetting USUAL = new QuorumSetting(3, 2, 2);
+    private static final QuorumSetting DEFAULT_SETTING = new QuorumSetting(3, 2, 2);
 
-    private static final MeasuredValue NOTHING = MeasuredValue.of(Double.NaN);
+    private static final MeasuredValue MISSING = MeasuredValue.of(Double.NaN);
 
-    private final List<CostBenchmarkRunner.Part> parts;
-    private final Map<CostCase, Runs<RequestCost>> prices;
+    private final List<CostBenchmarkRunner.Section> sections;
+    private final Map<CostCase, Runs<RequestCost>> costs;
 
     /**
-     * @param parts at least one; the settings' prices are of the first and of those that differ
+     * @param sections at least one; the settings' prices are of the first and of those that differ
      *     from it in the number of nodes alone
      */
-    CostCharts(List<CostBenchmarkRunner.Part> parts, Map<CostCase, Runs<RequestCost>> prices) {
-        this.parts = parts;
-        this.prices = prices;
+    CostCharts(List<CostBenchmarkRunner.Section> sections, Map<CostCase, Runs<RequestCost>> costs) {
+        this.sections = sections;
+        this.costs = costs;
     }
 
     /** By the names that their files end in. */
     Map<String, Chart> all() {
-        CostBenchmarkRunner.Part base = parts.getFirst();
-        List<CostBenchmarkRunner.Part> alike =
-                parts.stream().filter(part -> likeButForNodes(part, base)).toList();
-        List<Place> settings = new ArrayList<>();
-        for (CostBenchmarkRunner.Part part : alike) {
-            for (QuorumSetting choice : QuorumSetting.LISTED) {
-                if (choice.belongsTo(part.shape().nodes())) {
-                    String mark = choice.overlaps() ? "\nW+R>N" : "";
-                    settings.add(new Place(choice + mark, part, choice));
+        CostBenchmarkRunner.Section baseline = sections.getFirst();
+        List<CostBenchmarkRunner.Section> comparableSections =
+                sections.stream()
+                        .filter(section -> isSameExceptNodeCount(section, baseline))
+                        .toList();
+        List<BarGroup> settings = new ArrayList<>();
+        for (CostBenchmarkRunner.Section section : comparableSections) {
+            for (QuorumSetting setting : QuorumSetting.COST_TABLE_SETTINGS) {
+                if (setting.isMeasuredOn(section.setup().nodes())) {
+                    String suffix = setting.quorumsOverlap() ? "\nW+R>N" : "";
+                    settings.add(new BarGroup(setting + suffix, section, setting));
                 }
             }
         }
-        List<Place> circumstances =
-                parts.stream()
-                        .filter(part -> part.shape().nodes() == base.shape().nodes())
-                        .filter(part -> part.shape().links() == base.shape().links())
-                        .filter(_ -> USUAL.belongsTo(base.shape().nodes()))
-                        .map(part -> new Place(circumstances(part), part, USUAL))
+        List<BarGroup> conditions =
+                sections.stream()
+                        .filter(section -> section.setup().nodes() == baseline.setup().nodes())
+                        .filter(section ->
+                                section.setup().linkLatency() == baseline.setup().linkLatency())
+                        .filter(_ -> DEFAULT_SETTING.isMeasuredOn(baseline.setup().nodes()))
+                        .map(section ->
+                                new BarGroup(conditionsLabel(section), section, DEFAULT_SETTING))
                         .toList();
         Map<String, Chart> charts = new LinkedHashMap<>();
-        charts.put("throughput", throughput(base, settings));
+        charts.put("throughput", throughput(baseline, settings));
         charts.put(
-                "latency", latency("Latency of few clients: " + written(base), "N,R,W", settings));
-        if (circumstances.size() > 1) {
+                "latency",
+                latency("Latency of few clients: " + describe(baseline), "N,R,W", settings));
+        if (conditions.size() > 1) {
             charts.put(
                     "circumstances",
                     latency(
                             "Latency of few clients, N,R,W = %s, links %s"
-                                    .formatted(USUAL, base.shape().links().label()),
+                                    .formatted(
+                                            DEFAULT_SETTING,
+                                            baseline.setup().linkLatency().label()),
                             "one replica's state, durability, quorum",
-                            circumstances));
+                            conditions));
         }
         return charts;
     }
 
     /** One group of bars in a chart. */
-    private record Place(String label, CostBenchmarkRunner.Part part, QuorumSetting choice) {}
+    private record BarGroup(
+            String label, CostBenchmarkRunner.Section section, QuorumSetting setting) {}
 
-    private static boolean likeButForNodes(
-            CostBenchmarkRunner.Part part, CostBenchmarkRunner.Part base) {
-        ClusterSetup shape = part.shape();
-        return part.quorum() == base.quorum()
-                && shape.links() == base.shape().links()
-                && shape.fault() == base.shape().fault()
-                && shape.synced() == base.shape().synced();
+    private static boolean isSameExceptNodeCount(
+            CostBenchmarkRunner.Section section, CostBenchmarkRunner.Section baseline) {
+        ClusterSetup setup = section.setup();
+        return section.quorum() == baseline.quorum()
+                && setup.linkLatency() == baseline.setup().linkLatency()
+                && setup.lastNodeCondition() == baseline.setup().lastNodeCondition()
+                && setup.synced() == baseline.setup().synced();
     }
 
-    private static String circumstances(CostBenchmarkRunner.Part part) {
+    private static String conditionsLabel(CostBenchmarkRunner.Section section) {
         return "%s\n%s, %s"
                 .formatted(
-                        part.shape().fault().name().toLowerCase(Locale.ROOT),
-                        part.shape().durability(),
-                        part.quorum().name().toLowerCase(Locale.ROOT));
+                        section.setup().lastNodeCondition().name().toLowerCase(Locale.ROOT),
+                        section.setup().durability(),
+                        section.quorum().name().toLowerCase(Locale.ROOT));
     }
 
-    private static String written(CostBenchmarkRunner.Part part) {
-        ClusterSetup shape = part.shape();
+    private static String describe(CostBenchmarkRunner.Section section) {
+        ClusterSetup setup = section.setup();
         return "links %s, %s, %s, %s"
                 .formatted(
-                        shape.links().label(),
-                        shape.fault().name().toLowerCase(Locale.ROOT),
-                        shape.durability(),
-                        part.quorum().name().toLowerCase(Locale.ROOT));
+                        setup.linkLatency().label(),
+                        setup.lastNodeCondition().name().toLowerCase(Locale.ROOT),
+                        setup.durability(),
+                        section.quorum().name().toLowerCase(Locale.ROOT));
     }
 
-    private Chart throughput(CostBenchmarkRunner.Part base, List<Place> places) {
+    private Chart throughput(CostBenchmarkRunner.Section baseline, List<BarGroup> groups) {
         return new BarChart(
-                "Throughput of many clients: " + written(base),
+                "Throughput of many clients: " + describe(baseline),
                 "requests a second",
                 "N,R,W",
-                labels(places),
+                labels(groups),
                 List.of(
-                        bars("reads", Request.READ, RequestCost::perSecond, places),
-                        bars("writes", Request.WRITE, RequestCost::perSecond, places)));
+                        bars("reads", Request.READ, RequestCost::perSecond, groups),
+                        bars("writes", Request.WRITE, RequestCost::perSecond, groups)));
     }
 
-    private Chart latency(String title, String differ, List<Place> places) {
+    private Chart latency(String title, String xLabel, List<BarGroup> groups) {
         return new BarChart(
                 title,
                 "ms",
-                differ,
-                labels(places),
+                xLabel,
+                labels(groups),
                 List.of(
-                        bars("read p50", Request.READ, RequestCost::p50, places),
-                        bars("read p99", Request.READ, RequestCost::p99, places),
-                        bars("write p50", Request.WRITE, RequestCost::p50, places),
-                        bars("write p99", Request.WRITE, RequestCost::p99, places)));
+                        bars("read p50", Request.READ, RequestCost::p50, groups),
+                        bars("read p99", Request.READ, RequestCost::p99, groups),
+                        bars("write p50", Request.WRITE, RequestCost::p50, groups),
+                        bars("write p99", Request.WRITE, RequestCost::p99, groups)));
     }
 
-    private static List<String> labels(List<Place> places) {
-        return places.stream().map(Place::label).toList();
+    private static List<String> labels(List<BarGroup> groups) {
+        return groups.stream().map(BarGroup::label).toList();
     }
 
     private BarSeries bars(
             String label,
             Request request,
-            ToDoubleFunction<RequestCost> figure,
-            List<Place> places) {
-        Function<Place, MeasuredValue> reading =
-                place -> {
-                    QuorumSize need =
+            ToDoubleFunction<RequestCost> metric,
+            List<BarGroup> groups) {
+        Function<BarGroup, MeasuredValue> valueOf =
+                group -> {
+                    QuorumSize quorumSize =
                             request == Request.READ
-                                    ? place.choice().read()
-                                    : place.choice().write();
-                    Runs<RequestCost> price = prices.get(place.part().of(request, need));
+                                    ? group.setting().readQuorum()
+                                    : group.setting().writeQuorum();
+                    Runs<RequestCost> cost =
+                            costs.get(group.section().caseFor(request, quorumSize));
                     // Requests that all failed have a latency, but nobody wants to pay it.
-                    return price == null || price.median(RequestCost::perSecond) <= 0
-                            ? NOTHING
+                    return cost == null || cost.median(RequestCost::perSecond) <= 0
+                            ? MISSING
                             : new MeasuredValue(
-                                    price.strictMedian(figure),
-                                    price.min(figure),
-                                    price.max(figure));
+                                    cost.medianIfAllMeasured(metric),
+                                    cost.min(metric),
+                                    cost.max(metric));
                 };
-        return new BarSeries(label, places.stream().map(reading).toList());
+        return new BarSeries(label, groups.stream().map(valueOf).toList());
     }
 }

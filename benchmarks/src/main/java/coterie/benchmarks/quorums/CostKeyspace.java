@@ -34,14 +34,14 @@ final class CostKeyspace {
 
     static final int VALUE_BYTES = 1024;
 
-    private static final int LOADED_AT_ONCE = 64;
+    private static final int MAX_CONCURRENT_WRITES = 64;
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
 
     private final int keys;
-    private final Map<QuorumSize, Stored> byNeed = new HashMap<>();
+    private final Map<QuorumSize, KeySet> byQuorumSize = new HashMap<>();
     private final Content value;
 
-    private record Stored(List<Key> keys, AtomicReferenceArray<CausalContext> contexts) {}
+    private record KeySet(List<Key> keys, AtomicReferenceArray<CausalContext> contexts) {}
 
     /**
      * @param keys how many for each need, at least 1
@@ -63,54 +63,55 @@ final class CostKeyspace {
     }
 
     /** The same as a write of a strong key. */
-    StrongRequest.Change change() {
+    StrongRequest.Change strongWrite() {
         return new StrongRequest.Change(Condition.Always.ALWAYS, value);
     }
 
-    Key key(QuorumSize need, int index) {
-        return stored(need).keys().get(index);
+    Key key(QuorumSize quorumSize, int index) {
+        return keySet(quorumSize).keys().get(index);
     }
 
-    CausalContext context(QuorumSize need, int index) {
-        return stored(need).contexts().get(index);
+    CausalContext context(QuorumSize quorumSize, int index) {
+        return keySet(quorumSize).contexts().get(index);
     }
 
-    void context(QuorumSize need, int index, CausalContext seen) {
-        stored(need).contexts().set(index, seen);
+    void setContext(QuorumSize quorumSize, int index, CausalContext context) {
+        keySet(quorumSize).contexts().set(index, context);
     }
 
-    private Stored stored(QuorumSize need) {
-        Stored stored = byNeed.get(need);
-        if (stored == null) {
-            throw new IllegalStateException("no keys were loaded for " + need);
+    private KeySet keySet(QuorumSize quorumSize) {
+        KeySet keySet = byQuorumSize.get(quorumSize);
+        if (keySet == null) {
+            throw new IllegalStateException("no keys were loaded for " + quorumSize);
         }
-        return stored;
+        return keySet;
     }
 
     /** Gives every key for the need a value that all of its replicas hold. */
-    void load(List<Server> entries, QuorumSize need) throws InterruptedException {
+    void load(List<Server> entryNodes, QuorumSize quorumSize) throws InterruptedException {
         AtomicReferenceArray<CausalContext> contexts = new AtomicReferenceArray<>(keys);
-        List<Key> all = new ArrayList<>();
-        Semaphore room = new Semaphore(LOADED_AT_ONCE);
+        List<Key> loadedKeys = new ArrayList<>();
+        Semaphore permits = new Semaphore(MAX_CONCURRENT_WRITES);
         AtomicInteger failed = new AtomicInteger();
         for (int i = 0; i < keys; i++) {
             int index = i;
             Key key =
                     Key.of(
-                            "need" + need.n() + "-" + need.required(),
+                            "need" + quorumSize.n() + "-" + quorumSize.required(),
                             String.format(Locale.ROOT, "key%08d", i)
                                     .getBytes(StandardCharsets.US_ASCII));
-            all.add(key);
-            room.acquire();
-            entries.get(i % entries.size())
+            loadedKeys.add(key);
+            permits.acquire();
+            entryNodes
+                    .get(i % entryNodes.size())
                     .store()
                     .put(
                             new PutRequest(
                                     key,
                                     value,
                                     null,
-                                    need.n(),
-                                    ReplicaCount.Word.ALL,
+                                    quorumSize.n(),
+                                    ReplicaCount.Symbolic.ALL,
                                     Quorum.Kind.STRICT,
                                     TIMEOUT_NANOS),
                             outcome -> {
@@ -119,24 +120,26 @@ final class CostKeyspace {
                                 } else {
                                     failed.incrementAndGet();
                                 }
-                                room.release();
+                                permits.release();
                             });
-            if (need.equals(QuorumSize.STRONG)) {
-                room.acquire();
-                entries.getFirst()
+            if (quorumSize.equals(QuorumSize.MAJORITY_OF_THREE)) {
+                permits.acquire();
+                entryNodes
+                        .getFirst()
                         .strongKeys()
-                        .strong(
-                                new StrongRequest(key, change(), null, TIMEOUT_NANOS),
+                        .execute(
+                                new StrongRequest(key, strongWrite(), null, TIMEOUT_NANOS),
                                 outcome -> {
                                     failed.addAndGet(outcome instanceof Failure ? 1 : 0);
-                                    room.release();
+                                    permits.release();
                                 });
             }
         }
-        room.acquire(LOADED_AT_ONCE);
+        permits.acquire(MAX_CONCURRENT_WRITES);
         if (failed.get() > 0) {
-            throw new IllegalStateException(failed + " keys for " + need + " could not be loaded");
+            throw new IllegalStateException(
+                    failed + " keys for " + quorumSize + " could not be loaded");
         }
-        byNeed.put(need, new Stored(List.copyOf(all), contexts));
+        byQuorumSize.put(quorumSize, new KeySet(List.copyOf(loadedKeys), contexts));
     }
 }

@@ -1,7 +1,7 @@
 package coterie.benchmarks.quorums;
 
 import static coterie.benchmarks.harness.Formats.format;
-import static coterie.benchmarks.harness.Formats.number;
+import static coterie.benchmarks.harness.Formats.formatOrElse;
 
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.harness.Runs;
@@ -23,12 +23,12 @@ final class CostTable {
     /** A row of a Markdown table: one setting, with its read and its write. */
     private record Row(String name, boolean overlaps, CostCase read, CostCase write) {}
 
-    private final List<CostBenchmarkRunner.Part> parts;
-    private final Map<CostCase, Runs<RequestCost>> prices;
+    private final List<CostBenchmarkRunner.Section> sections;
+    private final Map<CostCase, Runs<RequestCost>> costs;
 
-    CostTable(List<CostBenchmarkRunner.Part> parts, Map<CostCase, Runs<RequestCost>> prices) {
-        this.parts = parts;
-        this.prices = prices;
+    CostTable(List<CostBenchmarkRunner.Section> sections, Map<CostCase, Runs<RequestCost>> costs) {
+        this.sections = sections;
+        this.costs = costs;
     }
 
     /** A table for each part. */
@@ -37,44 +37,50 @@ final class CostTable {
                 new ResultTable<Row>()
                         .column("N,R,W", Row::name)
                         .column("W+R>N", row -> row.overlaps() ? "yes" : "no");
-        columns(table, "reads/s", Row::read);
-        columns(table, "writes/s", Row::write);
-        for (CostBenchmarkRunner.Part part : parts) {
-            out.printf("%n**%s, %s**%n%n", part.shape(), lower(part.quorum()));
-            table.markdown(rows(part), out);
+        addColumns(table, "reads/s", Row::read);
+        addColumns(table, "writes/s", Row::write);
+        for (CostBenchmarkRunner.Section section : sections) {
+            out.printf("%n**%s, %s**%n%n", section.setup(), lowerCaseName(section.quorum()));
+            table.printMarkdown(rows(section), out);
         }
     }
 
-    private static List<Row> rows(CostBenchmarkRunner.Part part) {
+    private static List<Row> rows(CostBenchmarkRunner.Section section) {
         List<Row> rows = new ArrayList<>();
-        for (QuorumSetting choice : QuorumSetting.LISTED) {
-            if (choice.belongsTo(part.shape().nodes())) {
-                CostCase read = part.of(Request.READ, choice.read());
-                CostCase write = part.of(Request.WRITE, choice.write());
-                rows.add(new Row(choice.toString(), choice.overlaps(), read, write));
+        for (QuorumSetting setting : QuorumSetting.COST_TABLE_SETTINGS) {
+            if (setting.isMeasuredOn(section.setup().nodes())) {
+                CostCase read = section.caseFor(Request.READ, setting.readQuorum());
+                CostCase write = section.caseFor(Request.WRITE, setting.writeQuorum());
+                rows.add(new Row(setting.toString(), setting.quorumsOverlap(), read, write));
             }
         }
-        for (CostCase.Row row : part.namedRows()) {
-            CostCase read = part.of(row.read(), QuorumSize.STRONG);
-            rows.add(new Row(row.name(), true, read, part.of(row.write(), QuorumSize.STRONG)));
+        for (CostCase.Row row : section.sessionAndStrongRows()) {
+            CostCase read = section.caseFor(row.read(), QuorumSize.MAJORITY_OF_THREE);
+            rows.add(
+                    new Row(
+                            row.name(),
+                            true,
+                            read,
+                            section.caseFor(row.write(), QuorumSize.MAJORITY_OF_THREE)));
         }
         return rows;
     }
 
-    private void columns(ResultTable<Row> table, String heading, Function<Row, CostCase> side) {
-        table.column(heading, side.andThen(cell("0", CostTable::throughput)))
-                .column("spread", side.andThen(cell(ResultTable.BLANK, CostTable::spread)))
+    private void addColumns(
+            ResultTable<Row> table, String heading, Function<Row, CostCase> caseOf) {
+        table.column(heading, caseOf.andThen(cell("0", CostTable::throughput)))
+                .column("spread", caseOf.andThen(cell(ResultTable.BLANK, CostTable::spread)))
                 .column(
                         "p50, p99, p99.9 ms",
-                        side.andThen(cell(ResultTable.BLANK, CostTable::latencies)))
-                .column("failed", side.andThen(cell("all", CostTable::failed)));
+                        caseOf.andThen(cell(ResultTable.BLANK, CostTable::latencies)))
+                .column("failed", caseOf.andThen(cell("all", CostTable::failed)));
     }
 
     /** A cell that is blank if its case was not measured, and fixed if no request succeeded. */
     private Function<CostCase, Object> cell(
             Object ifAllFailed, Function<Runs<RequestCost>, String> text) {
-        return one -> {
-            Runs<RequestCost> runs = prices.get(one);
+        return costCase -> {
+            Runs<RequestCost> runs = costs.get(costCase);
             if (runs == null) {
                 return ResultTable.BLANK;
             }
@@ -93,7 +99,7 @@ final class CostTable {
     private static String latencies(Runs<RequestCost> runs) {
         return Stream.<ToDoubleFunction<RequestCost>>of(
                         RequestCost::p50, RequestCost::p99, RequestCost::p999)
-                .map(figure -> number("%.2f", runs.strictMedian(figure), "–"))
+                .map(metric -> formatOrElse("%.2f", runs.medianIfAllMeasured(metric), "–"))
                 .collect(Collectors.joining(", "));
     }
 
@@ -105,30 +111,45 @@ final class CostTable {
     /** Prints a line for each case. */
     void csv(PrintWriter out) {
         new ResultTable<CostCase>()
-                .column("nodes", one -> one.shape().nodes())
-                .column("links", one -> one.shape().links().label())
-                .column("fault", one -> lower(one.shape().fault()))
-                .column("durability", one -> one.shape().durability())
-                .column("quorum", one -> lower(one.quorum()))
-                .column("request", one -> one.request().label())
-                .column("n", one -> one.need().n())
-                .column("required", one -> one.need().required())
-                .column("runs", one -> runs(one).results().size())
-                .column("per_second", "%.1f", one -> runs(one).median(RequestCost::perSecond))
-                .column("spread", "%.4f", one -> runs(one).spread(RequestCost::perSecond))
-                .column("failed_share", "%.4f", one -> runs(one).median(RequestCost::failedShare))
-                .column("samples", "%.0f", one -> runs(one).median(RequestCost::samples))
-                .column("p50_ms", "%.4f", one -> runs(one).strictMedian(RequestCost::p50))
-                .column("p99_ms", "%.4f", one -> runs(one).strictMedian(RequestCost::p99))
-                .column("p999_ms", "%.4f", one -> runs(one).strictMedian(RequestCost::p999))
-                .csv(prices.keySet(), out);
+                .column("nodes", costCase -> costCase.setup().nodes())
+                .column("links", costCase -> costCase.setup().linkLatency().label())
+                .column("fault", costCase -> lowerCaseName(costCase.setup().lastNodeCondition()))
+                .column("durability", costCase -> costCase.setup().durability())
+                .column("quorum", costCase -> lowerCaseName(costCase.quorum()))
+                .column("request", costCase -> costCase.request().label())
+                .column("n", costCase -> costCase.quorumSize().n())
+                .column("required", costCase -> costCase.quorumSize().required())
+                .column("runs", costCase -> runs(costCase).results().size())
+                .column(
+                        "per_second",
+                        "%.1f",
+                        costCase -> runs(costCase).median(RequestCost::perSecond))
+                .column("spread", "%.4f", costCase -> runs(costCase).spread(RequestCost::perSecond))
+                .column(
+                        "failed_share",
+                        "%.4f",
+                        costCase -> runs(costCase).median(RequestCost::failedShare))
+                .column("samples", "%.0f", costCase -> runs(costCase).median(RequestCost::samples))
+                .column(
+                        "p50_ms",
+                        "%.4f",
+                        costCase -> runs(costCase).medianIfAllMeasured(RequestCost::p50))
+                .column(
+                        "p99_ms",
+                        "%.4f",
+                        costCase -> runs(costCase).medianIfAllMeasured(RequestCost::p99))
+                .column(
+                        "p999_ms",
+                        "%.4f",
+                        costCase -> runs(costCase).medianIfAllMeasured(RequestCost::p999))
+                .printCsv(costs.keySet(), out);
     }
 
-    private Runs<RequestCost> runs(CostCase one) {
-        return Objects.requireNonNull(prices.get(one));
+    private Runs<RequestCost> runs(CostCase costCase) {
+        return Objects.requireNonNull(costs.get(costCase));
     }
 
-    private static String lower(Enum<?> value) {
+    private static String lowerCaseName(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }
 }

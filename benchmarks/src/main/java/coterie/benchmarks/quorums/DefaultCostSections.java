@@ -15,40 +15,40 @@ final class DefaultCostSections {
     /**
      * @param isShort leaves out those that tell least
      */
-    static List<CostBenchmarkRunner.Part> of(boolean isShort) {
-        List<CostBenchmarkRunner.Part> parts = new ArrayList<>();
-        add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.STRICT);
-        add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.SLOPPY);
-        add(parts, 5, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.STRICT);
-        add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.STRICT);
-        add(parts, 3, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.STRICT);
-        add(parts, 3, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.STRICT);
-        add(parts, 3, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.SLOPPY);
-        add(parts, 3, LatencyProfile.LNKD_SSD, NodeCondition.QUIET, true, Kind.STRICT);
+    static List<CostBenchmarkRunner.Section> of(boolean isShort) {
+        List<CostBenchmarkRunner.Section> sections = new ArrayList<>();
+        add(sections, 3, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.STRICT);
+        add(sections, 3, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.SLOPPY);
+        add(sections, 5, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.STRICT);
+        add(sections, 3, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.STRICT);
+        add(sections, 3, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.STRICT);
+        add(sections, 3, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.STRICT);
+        add(sections, 3, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.SLOPPY);
+        add(sections, 3, LatencyProfile.LNKD_SSD, NodeCondition.QUIET, true, Kind.STRICT);
         if (!isShort) {
-            add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.SLOPPY);
-            add(parts, 3, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.SLOPPY);
-            add(parts, 5, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.SLOPPY);
-            add(parts, 5, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.STRICT);
-            add(parts, 5, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.STRICT);
-            add(parts, 5, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.STRICT);
-            add(parts, 5, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.SLOPPY);
-            add(parts, 3, LatencyProfile.LNKD_DISK, NodeCondition.QUIET, true, Kind.STRICT);
-            add(parts, 3, LatencyProfile.YMMR, NodeCondition.QUIET, true, Kind.STRICT);
-            add(parts, 3, LatencyProfile.WAN, NodeCondition.QUIET, true, Kind.STRICT);
+            add(sections, 3, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.SLOPPY);
+            add(sections, 3, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.SLOPPY);
+            add(sections, 5, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.SLOPPY);
+            add(sections, 5, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.STRICT);
+            add(sections, 5, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.STRICT);
+            add(sections, 5, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.STRICT);
+            add(sections, 5, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.SLOPPY);
+            add(sections, 3, LatencyProfile.LNKD_DISK, NodeCondition.QUIET, true, Kind.STRICT);
+            add(sections, 3, LatencyProfile.YMMR, NodeCondition.QUIET, true, Kind.STRICT);
+            add(sections, 3, LatencyProfile.WAN, NodeCondition.QUIET, true, Kind.STRICT);
         }
-        return List.copyOf(parts);
+        return List.copyOf(sections);
     }
 
     private static void add(
-            List<CostBenchmarkRunner.Part> parts,
+            List<CostBenchmarkRunner.Section> sections,
             int nodes,
             LatencyProfile links,
             NodeCondition fault,
             boolean synced,
             Kind quorum) {
-        parts.add(
-                new CostBenchmarkRunner.Part(
+        sections.add(
+                new CostBenchmarkRunner.Section(
                         new ClusterSetup(nodes, links, fault, synced), quorum));
     }
 }

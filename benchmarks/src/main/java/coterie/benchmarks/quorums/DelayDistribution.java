@@ -9,7 +9,7 @@ interface DelayDistribution {
     DelayDistribution NONE =
             new DelayDistribution() {
                 @Override
-                public long nanos(RandomGenerator random) {
+                public long nextNanos(RandomGenerator random) {
                     return 0;
                 }
 
@@ -20,5 +20,5 @@ interface DelayDistribution {
             };
 
     /** Draws one, in nanoseconds, 0 or more. */
-    long nanos(RandomGenerator random);
+    long nextNanos(RandomGenerator random);
 }

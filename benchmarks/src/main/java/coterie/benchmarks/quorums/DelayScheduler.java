@@ -20,7 +20,7 @@ final class DelayScheduler implements AutoCloseable {
     }
 
     /** Runs the task on this line's thread after the time; it must only hand it on. */
-    void after(long nanos, Runnable task) {
+    void schedule(long nanos, Runnable task) {
         var _ = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
     }
 

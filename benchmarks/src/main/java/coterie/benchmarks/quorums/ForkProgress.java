@@ -14,24 +14,29 @@ import org.openjdk.jmh.runner.format.OutputFormat;
 /** Replaces JMH's output with a line for each cluster, and passes on the fork's error messages. */
 final class ForkProgress implements OutputFormat {
 
-    private final String fork;
+    private final String forkLabel;
     private final List<QuorumSchedule.Step> steps;
     private final PrintWriter err;
-    private String cluster = "";
+    private String lastClusterLabel = "";
 
-    ForkProgress(String fork, List<QuorumSchedule.Step> steps, PrintWriter err) {
-        this.fork = fork;
+    ForkProgress(String forkLabel, List<QuorumSchedule.Step> steps, PrintWriter err) {
+        this.forkLabel = forkLabel;
         this.steps = steps;
         this.err = err;
     }
 
     @Override
     public void iteration(BenchmarkParams benchmark, IterationParams params, int number) {
-        QuorumCase subject = steps.get(number - 1).subject();
-        String next = subject.scenario().label() + ", N = " + subject.setting().n();
-        if (!next.equals(cluster)) {
-            cluster = next;
-            println(fork + ", " + 100 * (number - 1) / steps.size() + "% done: " + next);
+        QuorumCase quorumCase = steps.get(number - 1).quorumCase();
+        String clusterLabel = quorumCase.scenario().label() + ", N = " + quorumCase.setting().n();
+        if (!clusterLabel.equals(lastClusterLabel)) {
+            lastClusterLabel = clusterLabel;
+            println(
+                    forkLabel
+                            + ", "
+                            + 100 * (number - 1) / steps.size()
+                            + "% done: "
+                            + clusterLabel);
         }
     }
 

@@ -28,49 +28,53 @@ final class InProcessClient {
 
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
-    private final List<Server> entries;
-    private final List<Server> running;
+    private final List<Server> entryNodes;
+    private final List<Server> runningNodes;
     private final CostKeyspace keyspace;
     private final int index;
     private final int clients;
     private final SplittableRandom random;
-    private final Semaphore answered = new Semaphore(0);
-    private final UUID name = UUID.randomUUID();
-    private int turn;
-    private int lastWritten;
-    private volatile @Nullable ReadOutcome read;
-    private volatile @Nullable WriteOutcome written;
-    private volatile @Nullable Object strong;
+    private final Semaphore responses = new Semaphore(0);
+    private final UUID clientId = UUID.randomUUID();
+    private int requestCounter;
+    private int lastWrittenKey;
+    private volatile @Nullable ReadOutcome readOutcome;
+    private volatile @Nullable WriteOutcome writeOutcome;
+    private volatile @Nullable Object strongOutcome;
 
     /**
      * @param index of this one among all clients, from 0
      * @param clients how many there are
      */
     InProcessClient(InProcessCluster cluster, int index, int clients) {
-        this.entries = cluster.entries();
-        this.running = cluster.running();
+        this.entryNodes = cluster.entryNodes();
+        this.runningNodes = cluster.runningNodes();
         this.keyspace = cluster.keyspace();
         this.index = index;
         this.clients = clients;
-        this.turn = index;
+        this.requestCounter = index;
         this.random = new SplittableRandom(index);
     }
 
-    private Server next() {
-        turn++;
-        return entries.get(turn % entries.size());
+    private Server nextNode() {
+        requestCounter++;
+        return entryNodes.get(requestCounter % entryNodes.size());
     }
 
-    private int ownKey() {
-        int own = (keyspace.size() - index + clients - 1) / clients;
-        return index + clients * random.nextInt(own);
+    private int randomAssignedKey() {
+        int assignedKeyCount = (keyspace.size() - index + clients - 1) / clients;
+        return index + clients * random.nextInt(assignedKeyCount);
     }
 
     /** Reads a key; true if a value came. */
-    boolean read(QuorumSize need, Quorum.Kind kind) throws InterruptedException {
-        return get(next(), keyspace.key(need, random.nextInt(keyspace.size())), need, kind)
-                        instanceof ReadOutcome.Read found
-                && !found.siblings().isAbsent();
+    boolean read(QuorumSize quorumSize, Quorum.Kind kind) throws InterruptedException {
+        return get(
+                                nextNode(),
+                                keyspace.key(quorumSize, random.nextInt(keyspace.size())),
+                                quorumSize,
+                                kind)
+                        instanceof ReadOutcome.Read result
+                && !result.siblings().isAbsent();
     }
 
     /** Whether a read returned the write before it. */
@@ -82,89 +86,96 @@ final class InProcessClient {
 
     /** Reads the key that this client has just written with the setting, through another node. */
     Freshness readBack(QuorumSetting setting) throws InterruptedException {
-        Key key = keyspace.key(setting.write(), lastWritten);
+        Key key = keyspace.key(setting.writeQuorum(), lastWrittenKey);
         // Includes a slow node, because its copy is the most likely to be stale.
-        int writer = running.indexOf(entries.get(turn % entries.size()));
+        int writer = runningNodes.indexOf(entryNodes.get(requestCounter % entryNodes.size()));
         Server reader =
-                running.get((writer + 1 + random.nextInt(running.size() - 1)) % running.size());
-        if (!(get(reader, key, setting.read(), Quorum.Kind.STRICT)
-                instanceof ReadOutcome.Read found)) {
+                runningNodes.get(
+                        (writer + 1 + random.nextInt(runningNodes.size() - 1))
+                                % runningNodes.size());
+        if (!(get(reader, key, setting.readQuorum(), Quorum.Kind.STRICT)
+                instanceof ReadOutcome.Read result)) {
             return Freshness.FAILED;
         }
-        return found.siblings().context().covers(keyspace.context(setting.write(), lastWritten))
+        return result.siblings()
+                        .context()
+                        .covers(keyspace.context(setting.writeQuorum(), lastWrittenKey))
                 ? Freshness.FRESH
                 : Freshness.STALE;
     }
 
-    private @Nullable ReadOutcome get(Server node, Key key, QuorumSize need, Quorum.Kind kind)
+    private @Nullable ReadOutcome get(Server node, Key key, QuorumSize quorumSize, Quorum.Kind kind)
             throws InterruptedException {
         node.store()
                 .get(
                         new GetRequest(
                                 key,
                                 null,
-                                kind == Quorum.Kind.SESSION ? null : need.n(),
-                                new ReplicaCount.Exactly(need.required()),
+                                kind == Quorum.Kind.SESSION ? null : quorumSize.n(),
+                                new ReplicaCount.Exactly(quorumSize.required()),
                                 kind,
                                 TIMEOUT_NANOS),
                         outcome -> {
-                            read = outcome;
-                            answered.release();
+                            readOutcome = outcome;
+                            responses.release();
                         });
-        answered.acquire();
-        return read;
+        responses.acquire();
+        return readOutcome;
     }
 
     /** Writes a key over what it holds; true if it was acknowledged. */
-    boolean write(QuorumSize need, Quorum.Kind kind) throws InterruptedException {
-        int key = ownKey();
-        next().store()
+    boolean write(QuorumSize quorumSize, Quorum.Kind kind) throws InterruptedException {
+        int key = randomAssignedKey();
+        nextNode()
+                .store()
                 .put(
                         new PutRequest(
-                                keyspace.key(need, key),
+                                keyspace.key(quorumSize, key),
                                 keyspace.value(),
-                                keyspace.context(need, key),
-                                kind == Quorum.Kind.SESSION ? null : need.n(),
-                                new ReplicaCount.Exactly(need.required()),
+                                keyspace.context(quorumSize, key),
+                                kind == Quorum.Kind.SESSION ? null : quorumSize.n(),
+                                new ReplicaCount.Exactly(quorumSize.required()),
                                 kind,
                                 TIMEOUT_NANOS),
                         outcome -> {
-                            written = outcome;
-                            answered.release();
+                            writeOutcome = outcome;
+                            responses.release();
                         });
-        answered.acquire();
-        if (written instanceof WriteOutcome.Written done) {
-            keyspace.context(need, key, done.context());
-            lastWritten = key;
+        responses.acquire();
+        if (writeOutcome instanceof WriteOutcome.Written result) {
+            keyspace.setContext(quorumSize, key, result.context());
+            lastWrittenKey = key;
             return true;
         }
         return false;
     }
 
     /** Reads or writes a strong key; true if a value came, or the write took effect. */
-    boolean strong(boolean isWrite) throws InterruptedException {
-        Key key = keyspace.key(QuorumSize.STRONG, random.nextInt(keyspace.size()));
-        next().strongKeys()
-                .strong(
+    boolean sendStrongRequest(boolean isWrite) throws InterruptedException {
+        Key key = keyspace.key(QuorumSize.MAJORITY_OF_THREE, random.nextInt(keyspace.size()));
+        nextNode()
+                .strongKeys()
+                .execute(
                         new StrongRequest(
                                 key,
-                                isWrite ? keyspace.change() : StrongRequest.Read.READ,
+                                isWrite ? keyspace.strongWrite() : StrongRequest.Read.READ,
                                 null,
                                 TIMEOUT_NANOS),
-                        this::heard);
-        answered.acquire();
-        return strong instanceof StrongOutcome.Found || strong instanceof StrongOutcome.Changed;
+                        this::onStrongOutcome);
+        responses.acquire();
+        return strongOutcome instanceof StrongOutcome.Found
+                || strongOutcome instanceof StrongOutcome.Changed;
     }
 
     /** Reads or writes two strong keys at once; true if that succeeded. */
-    boolean several(boolean isWrite) throws InterruptedException {
-        int first = ownKey();
-        int second = ownKey();
+    boolean sendMultiKeyRequest(boolean isWrite) throws InterruptedException {
+        int first = randomAssignedKey();
+        int second = randomAssignedKey();
         second = second == first ? (first + 1) % keyspace.size() : second;
         List<Key> keys =
                 List.of(
-                        keyspace.key(QuorumSize.STRONG, first),
-                        keyspace.key(QuorumSize.STRONG, second));
+                        keyspace.key(QuorumSize.MAJORITY_OF_THREE, first),
+                        keyspace.key(QuorumSize.MAJORITY_OF_THREE, second));
         if (isWrite) {
             List<TransactionRequest.Part> parts =
                     keys.stream()
@@ -172,20 +183,22 @@ final class InProcessClient {
                                     new TransactionRequest.Part(
                                             key, Condition.Always.ALWAYS, keyspace.value()))
                             .toList();
-            next().strongKeys()
+            nextNode()
+                    .strongKeys()
                     .transact(
-                            new TransactionRequest(name + "-" + turn, parts, null, TIMEOUT_NANOS),
-                            this::heard);
+                            new TransactionRequest(
+                                    clientId + "-" + requestCounter, parts, null, TIMEOUT_NANOS),
+                            this::onStrongOutcome);
         } else {
-            next().strongKeys().snapshot(keys, TIMEOUT_NANOS, this::heard);
+            nextNode().strongKeys().snapshot(keys, TIMEOUT_NANOS, this::onStrongOutcome);
         }
-        answered.acquire();
-        return strong instanceof TransactionOutcome.Committed
-                || strong instanceof SnapshotOutcome.Taken;
+        responses.acquire();
+        return strongOutcome instanceof TransactionOutcome.Committed
+                || strongOutcome instanceof SnapshotOutcome.Taken;
     }
 
-    private void heard(Object outcome) {
-        strong = outcome;
-        answered.release();
+    private void onStrongOutcome(Object outcome) {
+        strongOutcome = outcome;
+        responses.release();
     }
 }

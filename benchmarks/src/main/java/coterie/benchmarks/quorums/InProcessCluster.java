@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InProcessCluster implements AutoCloseable {
 
-    private static final int SHARED_KEYS = 2048;
+    private static final int SHARED_CLUSTER_KEYS = 2048;
     private static final int ANY_PORT = 0;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -39,53 +39,54 @@ final class InProcessCluster implements AutoCloseable {
 
     static {
         // Clusters are killed here, one node after the other, and nobody wants to read of it.
-        Logging.level("warn");
+        Logging.setLevel("warn");
         Runtime.getRuntime().addShutdownHook(new Thread(InProcessCluster::closeShared));
     }
 
-    private final ClusterSetup shape;
+    private final ClusterSetup setup;
     private final TempDirectory directory;
-    private final DelayScheduler line = new DelayScheduler();
-    private final NodeId last;
-    private final DelayedWires wires;
+    private final DelayScheduler scheduler = new DelayScheduler();
+    private final NodeId lastNode;
+    private final LatencyInjector latencyInjector;
     private final LocalCluster cluster;
     private final CostKeyspace keyspace;
 
-    private InProcessCluster(ClusterSetup shape, int keys, LinkObserver crossings)
+    private InProcessCluster(ClusterSetup setup, int keys, LinkObserver observer)
             throws StartException, IOException {
-        this.shape = shape;
+        this.setup = setup;
         this.directory = TempDirectory.create();
         this.keyspace = new CostKeyspace(keys);
-        this.last = new NodeId("n" + shape.nodes());
-        this.wires =
-                new DelayedWires(
-                        shape.links(),
-                        shape.fault() == NodeCondition.SLOW ? last : null,
-                        line,
-                        crossings);
+        this.lastNode = new NodeId("n" + setup.nodes());
+        this.latencyInjector =
+                new LatencyInjector(
+                        setup.linkLatency(),
+                        setup.lastNodeCondition() == NodeCondition.SLOW ? lastNode : null,
+                        scheduler,
+                        observer);
         SettingSources sources =
-                new SettingSources().flag(Setting.STORAGE_DURABILITY, shape.durability());
+                new SettingSources().flag(Setting.STORAGE_DURABILITY, setup.durability());
         int cores = Runtime.getRuntime().availableProcessors();
         HostContext host =
-                new HostContext(cores, "benchmark", InProcessCluster::broken).with(wires);
+                new HostContext(cores, "benchmark", InProcessCluster::onInvariantViolation)
+                        .with(latencyInjector);
         this.cluster =
                 new LocalCluster(
-                        shape.nodes(), ANY_PORT, directory.path(), Settings.from(sources), host);
+                        setup.nodes(), ANY_PORT, directory.path(), Settings.from(sources), host);
     }
 
     /**
      * Starts one.
      *
-     * @param needs for which keys are loaded
+     * @param quorumSizes for which keys are loaded
      * @param keys how many for each of them
-     * @param crossings told of what the nodes say to each other
+     * @param observer told of what the nodes say to each other
      */
     static InProcessCluster start(
-            ClusterSetup shape, List<QuorumSize> needs, int keys, LinkObserver crossings)
+            ClusterSetup setup, List<QuorumSize> quorumSizes, int keys, LinkObserver observer)
             throws StartException, InterruptedException, IOException {
-        InProcessCluster started = new InProcessCluster(shape, keys, crossings);
+        InProcessCluster started = new InProcessCluster(setup, keys, observer);
         try {
-            started.start(needs);
+            started.start(quorumSizes);
             return started;
         } catch (StartException | InterruptedException | IOException | RuntimeException e) {
             started.close();
@@ -93,17 +94,17 @@ final class InProcessCluster implements AutoCloseable {
         }
     }
 
-    private void start(List<QuorumSize> needs)
+    private void start(List<QuorumSize> quorumSizes)
             throws StartException, InterruptedException, IOException {
         cluster.start();
-        for (QuorumSize need : needs) {
-            keyspace.load(entries(), need);
+        for (QuorumSize quorumSize : quorumSizes) {
+            keyspace.load(entryNodes(), quorumSize);
         }
-        if (shape.fault() == NodeCondition.DEAD) {
-            cluster.kill(last);
-            awaitUnreachable(cluster, last);
+        if (setup.lastNodeCondition() == NodeCondition.DEAD) {
+            cluster.kill(lastNode);
+            awaitUnreachable(cluster, lastNode);
         }
-        wires.begin();
+        latencyInjector.enable();
     }
 
     /**
@@ -112,17 +113,18 @@ final class InProcessCluster implements AutoCloseable {
      *
      * @param settings those for which a new cluster loads keys
      */
-    static synchronized InProcessCluster shared(ClusterSetup shape, List<QuorumSetting> settings)
+    static synchronized InProcessCluster shared(ClusterSetup setup, List<QuorumSetting> settings)
             throws StartException, InterruptedException, IOException {
-        if (shared == null || !shared.shape.equals(shape)) {
+        if (shared == null || !shared.setup.equals(setup)) {
             closeShared();
-            List<QuorumSize> needs =
+            List<QuorumSize> quorumSizes =
                     settings.stream()
-                            .filter(choice -> choice.n() <= shape.nodes())
-                            .flatMap(choice -> Stream.of(choice.read(), choice.write()))
+                            .filter(setting -> setting.n() <= setup.nodes())
+                            .flatMap(setting ->
+                                    Stream.of(setting.readQuorum(), setting.writeQuorum()))
                             .distinct()
                             .toList();
-            shared = start(shape, needs, SHARED_KEYS, LinkObserver.UNHEEDED);
+            shared = start(setup, quorumSizes, SHARED_CLUSTER_KEYS, LinkObserver.NONE);
         }
         return shared;
     }
@@ -134,27 +136,31 @@ final class InProcessCluster implements AutoCloseable {
         }
     }
 
-    private static void broken(Throwable invariant) {
+    private static void onInvariantViolation(Throwable violation) {
         System.getLogger(InProcessCluster.class.getName())
-                .log(System.Logger.Level.ERROR, "an invariant is broken", invariant);
+                .log(System.Logger.Level.ERROR, "an invariant is broken", violation);
         Runtime.getRuntime().halt(1);
     }
 
     /** Clients turn to all nodes alike, but neither to a dead one nor to a slow one. */
-    List<Server> entries() {
-        List<Server> entries = new ArrayList<>();
+    List<Server> entryNodes() {
+        List<Server> nodes = new ArrayList<>();
         for (NodeId id : cluster.nodes()) {
-            Server server = cluster.running(id);
-            if (server != null && (shape.fault() == NodeCondition.QUIET || !id.equals(last))) {
-                entries.add(server);
+            Server server = cluster.runningServer(id);
+            if (server != null
+                    && (setup.lastNodeCondition() == NodeCondition.QUIET || !id.equals(lastNode))) {
+                nodes.add(server);
             }
         }
-        return List.copyOf(entries);
+        return List.copyOf(nodes);
     }
 
     /** All nodes that run, including a slow one. */
-    List<Server> running() {
-        return cluster.nodes().stream().map(cluster::running).filter(Objects::nonNull).toList();
+    List<Server> runningNodes() {
+        return cluster.nodes().stream()
+                .map(cluster::runningServer)
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     /** Waits until every other node shows the dead one as unreachable. */
@@ -162,7 +168,7 @@ final class InProcessCluster implements AutoCloseable {
             throws InterruptedException, IOException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (NodeId id : cluster.nodes()) {
-            Server server = cluster.running(id);
+            Server server = cluster.runningServer(id);
             while (server != null && isReachable(server, dead)) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new IOException("nobody noticed that " + dead + " is dead");
@@ -173,20 +179,20 @@ final class InProcessCluster implements AutoCloseable {
     }
 
     private static boolean isReachable(Server server, NodeId member) throws IOException {
-        JsonNode view;
-        try (InputStream answer = URI.create(server.url() + "/v1/cluster").toURL().openStream()) {
-            view = JSON.readTree(answer);
+        JsonNode clusterStatus;
+        try (InputStream response = URI.create(server.url() + "/v1/cluster").toURL().openStream()) {
+            clusterStatus = JSON.readTree(response);
         }
-        for (JsonNode one : view.path("members")) {
-            if (one.path("id").asText().equals(member.value())) {
-                return one.path("reachable").asBoolean();
+        for (JsonNode entry : clusterStatus.path("members")) {
+            if (entry.path("id").asText().equals(member.value())) {
+                return entry.path("reachable").asBoolean();
             }
         }
         throw new IOException(server.url() + " knows no " + member);
     }
 
-    ClusterSetup shape() {
-        return shape;
+    ClusterSetup setup() {
+        return setup;
     }
 
     CostKeyspace keyspace() {
@@ -194,8 +200,8 @@ final class InProcessCluster implements AutoCloseable {
     }
 
     /** The node's way in, or null where it does not run. */
-    @Nullable KeyValueStore entry(NodeId node) {
-        Server server = cluster.running(node);
+    @Nullable KeyValueStore storeOf(NodeId node) {
+        Server server = cluster.runningServer(node);
         return server == null ? null : server.store();
     }
 
@@ -203,7 +209,7 @@ final class InProcessCluster implements AutoCloseable {
     @Override
     public void close() {
         cluster.nodes().forEach(cluster::kill);
-        line.close();
+        scheduler.close();
         directory.close();
     }
 }

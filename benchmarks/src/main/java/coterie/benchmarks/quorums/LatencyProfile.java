@@ -35,7 +35,7 @@ enum LatencyProfile {
             new ParetoExponentialDelay(.982, 1.5, 3.8, .0217, 0);
 
     /** Of a message that brings a replica a write. */
-    DelayDistribution writes() {
+    DelayDistribution writeDelays() {
         return switch (this) {
             case NONE -> DelayDistribution.NONE;
             case LNKD_SSD -> SSD;
@@ -46,7 +46,7 @@ enum LatencyProfile {
     }
 
     /** Of acknowledgements, and of a read's request and answer. */
-    DelayDistribution others() {
+    DelayDistribution otherDelays() {
         return switch (this) {
             case NONE -> DelayDistribution.NONE;
             case LNKD_SSD, LNKD_DISK -> SSD;
@@ -65,9 +65,9 @@ enum LatencyProfile {
      *
      * @throws IllegalArgumentException where there is none
      */
-    static LatencyProfile labelled(String label) {
+    static LatencyProfile fromLabel(String label) {
         return Arrays.stream(values())
-                .filter(links -> links.label().equalsIgnoreCase(label))
+                .filter(profile -> profile.label().equalsIgnoreCase(label))
                 .findFirst()
                 .orElseThrow(() ->
                         new IllegalArgumentException(

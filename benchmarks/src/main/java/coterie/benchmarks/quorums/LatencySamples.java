@@ -6,25 +6,25 @@ import java.util.Arrays;
 final class LatencySamples {
 
     /** What comes beyond is not kept: so many are enough to draw from. */
-    static final int MOST = 1 << 18;
+    static final int MAX_SAMPLES = 1 << 18;
 
     private double[] millis = new double[1024];
     private int size;
 
     synchronized void addNanos(long nanos) {
-        if (size == MOST) {
+        if (size == MAX_SAMPLES) {
             return;
         }
         if (size == millis.length) {
-            millis = Arrays.copyOf(millis, Math.min(MOST, 2 * size));
+            millis = Arrays.copyOf(millis, Math.min(MAX_SAMPLES, 2 * size));
         }
         millis[size++] = nanos / 1e6;
     }
 
     /** All of them, from the least to the greatest. */
     synchronized double[] sorted() {
-        double[] all = Arrays.copyOf(millis, size);
-        Arrays.sort(all);
-        return all;
+        double[] copy = Arrays.copyOf(millis, size);
+        Arrays.sort(copy);
+        return copy;
     }
 }

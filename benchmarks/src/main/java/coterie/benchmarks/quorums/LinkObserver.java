@@ -8,20 +8,20 @@ import coterie.ring.NodeId;
 interface LinkObserver {
 
     /** Who does not care. */
-    LinkObserver UNHEEDED =
+    LinkObserver NONE =
             new LinkObserver() {
                 @Override
-                public void sent(NodeId from, NodeId to, Message message) {}
+                public void onSend(NodeId from, NodeId to, Message message) {}
 
                 @Override
-                public PeerListener hearing(NodeId self, PeerListener node) {
-                    return node;
+                public PeerListener wrapListener(NodeId self, PeerListener listener) {
+                    return listener;
                 }
             };
 
     /** A node begins to send a message to another one; the link's delay is still to come. */
-    void sent(NodeId from, NodeId to, Message message);
+    void onSend(NodeId from, NodeId to, Message message);
 
     /** What the node hears through. */
-    PeerListener hearing(NodeId self, PeerListener node);
+    PeerListener wrapListener(NodeId self, PeerListener listener);
 }

@@ -19,11 +19,13 @@ record ParetoExponentialDelay(
     private static final double NANOS_PER_MILLI = 1e6;
 
     @Override
-    public long nanos(RandomGenerator random) {
+    public long nextNanos(RandomGenerator random) {
         boolean pareto = random.nextDouble() < paretoShare;
-        double atLeast = 1 - random.nextDouble();
+        double tailProbability = 1 - random.nextDouble();
         double millis =
-                pareto ? minMillis / Math.pow(atLeast, 1 / alpha) : -Math.log(atLeast) / lambda;
+                pareto
+                        ? minMillis / Math.pow(tailProbability, 1 / alpha)
+                        : -Math.log(tailProbability) / lambda;
         return Math.round((constantMillis + millis) * NANOS_PER_MILLI);
     }
 

@@ -54,7 +54,7 @@ import org.openjdk.jmh.infra.ThreadParams;
 public class QuorumBenchmark {
 
     /** The system property that names a file with one {@link QuorumCase} for each iteration. */
-    static final String SCHEDULE = "coterie.quorums.schedule";
+    static final String SCHEDULE_PROPERTY = "coterie.quorums.schedule";
 
     static final String DEFAULT_RATE = "600";
 
@@ -72,7 +72,7 @@ public class QuorumBenchmark {
     @Param(DEFAULT_RATE)
     public int rate;
 
-    private final @Nullable String scheduleFile = System.getProperty(SCHEDULE);
+    private final @Nullable String scheduleFile = System.getProperty(SCHEDULE_PROPERTY);
     private List<QuorumCase> cases = List.of();
     private int iteration = -1;
     private int writes;
@@ -89,7 +89,7 @@ public class QuorumBenchmark {
     }
 
     @Setup
-    public void plan() throws IOException {
+    public void loadCases() throws IOException {
         if (rate < 1) {
             throw new IllegalArgumentException("rate must be at least 1, not " + rate);
         }
@@ -108,11 +108,14 @@ public class QuorumBenchmark {
         iteration++;
         // Spreads the clients' read-backs evenly over time.
         writes = thread.getThreadIndex();
-        int n = current().setting().n();
+        int n = currentCase().setting().n();
         List<QuorumSetting> settings =
-                cases.stream().map(QuorumCase::setting).filter(one -> one.n() == n).toList();
+                cases.stream()
+                        .map(QuorumCase::setting)
+                        .filter(setting -> setting.n() == n)
+                        .toList();
         InProcessCluster cluster =
-                InProcessCluster.shared(current().scenario().cluster(n), settings);
+                InProcessCluster.shared(currentCase().scenario().clusterSetup(n), settings);
         client = new InProcessClient(cluster, thread.getThreadIndex(), thread.getThreadCount());
     }
 
@@ -123,12 +126,16 @@ public class QuorumBenchmark {
 
     @Benchmark
     public void requests(Counters counters, ThreadParams thread) throws InterruptedException {
-        QuorumSetting setting = current().setting();
-        switch (current().workload()) {
-            case READ -> count(client().read(setting.read(), Quorum.Kind.STRICT), counters);
-            case WRITE -> count(client().write(setting.write(), Quorum.Kind.STRICT), counters);
+        QuorumSetting setting = currentCase().setting();
+        switch (currentCase().workload()) {
+            case READ ->
+                    recordOutcome(
+                            client().read(setting.readQuorum(), Quorum.Kind.STRICT), counters);
+            case WRITE ->
+                    recordOutcome(
+                            client().write(setting.writeQuorum(), Quorum.Kind.STRICT), counters);
             case PACED -> {
-                awaitTurn(thread);
+                awaitTimeSlot(thread);
                 timeReadAndWrite(setting, counters);
             }
         }
@@ -137,11 +144,11 @@ public class QuorumBenchmark {
     private void timeReadAndWrite(QuorumSetting setting, Counters counters)
             throws InterruptedException {
         long start = System.nanoTime();
-        if (count(client().read(setting.read(), Quorum.Kind.STRICT), counters)) {
+        if (recordOutcome(client().read(setting.readQuorum(), Quorum.Kind.STRICT), counters)) {
             LatencyProfiler.record(LatencyProfiler.READ, System.nanoTime() - start);
         }
         start = System.nanoTime();
-        if (!count(client().write(setting.write(), Quorum.Kind.STRICT), counters)) {
+        if (!recordOutcome(client().write(setting.writeQuorum(), Quorum.Kind.STRICT), counters)) {
             return;
         }
         LatencyProfiler.record(LatencyProfiler.WRITE, System.nanoTime() - start);
@@ -149,7 +156,7 @@ public class QuorumBenchmark {
             switch (client().readBack(setting)) {
                 case FRESH -> counters.freshReads++;
                 case STALE -> counters.staleReads++;
-                case FAILED -> count(false, counters);
+                case FAILED -> recordOutcome(false, counters);
             }
         }
     }
@@ -157,31 +164,34 @@ public class QuorumBenchmark {
     /**
      * Clients take evenly spaced turns. One that is still waiting for a response skips its turn.
      */
-    private void awaitTurn(ThreadParams thread) {
-        long gap = Math.max(1, TimeUnit.SECONDS.toNanos(1) / rate);
+    private void awaitTimeSlot(ThreadParams thread) {
+        long intervalNanos = Math.max(1, TimeUnit.SECONDS.toNanos(1) / rate);
         long now = System.nanoTime();
-        long due =
+        long dueNanos =
                 now
                         + Math.floorMod(
-                                gap * thread.getThreadIndex() - now, gap * thread.getThreadCount());
-        for (long left = due - now; left > 0; left = due - System.nanoTime()) {
-            LockSupport.parkNanos(left);
+                                intervalNanos * thread.getThreadIndex() - now,
+                                intervalNanos * thread.getThreadCount());
+        for (long remainingNanos = dueNanos - now;
+                remainingNanos > 0;
+                remainingNanos = dueNanos - System.nanoTime()) {
+            LockSupport.parkNanos(remainingNanos);
         }
     }
 
-    private boolean count(boolean succeeded, Counters counters) {
+    private boolean recordOutcome(boolean succeeded, Counters counters) {
         if (succeeded) {
             counters.succeeded++;
         } else if (scheduleFile != null) {
             counters.failed++;
         } else {
             // JMH's score counts every call that returns, and only the command subtracts failures.
-            throw new IllegalStateException("a request failed in " + current().encode());
+            throw new IllegalStateException("a request failed in " + currentCase().encode());
         }
         return succeeded;
     }
 
-    private QuorumCase current() {
+    private QuorumCase currentCase() {
         return cases.get(iteration % cases.size());
     }
 

@@ -18,31 +18,31 @@ enum QuorumMetric {
     STALE_PERCENT;
 
     /** With fewer expected beyond a percentile, over 5% of measurements would see none there. */
-    private static final int MIN_SAMPLES_BEYOND = 3;
+    private static final int MIN_TAIL_SAMPLES = 3;
 
     String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 
     /** Whether a case contributes. Settings with the same R share reads, and likewise for W. */
-    boolean uses(QuorumCase subject, QuorumSetting setting) {
-        boolean sameR = subject.setting().read().equals(setting.read());
-        boolean sameW = subject.setting().write().equals(setting.write());
-        boolean paced = subject.workload() == QuorumWorkload.PACED;
+    boolean includesCase(QuorumCase quorumCase, QuorumSetting setting) {
+        boolean sameR = quorumCase.setting().readQuorum().equals(setting.readQuorum());
+        boolean sameW = quorumCase.setting().writeQuorum().equals(setting.writeQuorum());
+        boolean paced = quorumCase.workload() == QuorumWorkload.PACED;
         return switch (this) {
-            case READS_PER_SECOND -> sameR && subject.workload() == QuorumWorkload.READ;
-            case WRITES_PER_SECOND -> sameW && subject.workload() == QuorumWorkload.WRITE;
+            case READS_PER_SECOND -> sameR && quorumCase.workload() == QuorumWorkload.READ;
+            case WRITES_PER_SECOND -> sameW && quorumCase.workload() == QuorumWorkload.WRITE;
             case READ_P50_MS, READ_P99_MS, READ_P999_MS -> sameR && paced;
             case WRITE_P50_MS, WRITE_P99_MS, WRITE_P999_MS -> sameW && paced;
             case STALE_PERCENT -> sameR && sameW && paced;
         };
     }
 
-    long samples(QuorumRun run) {
+    long sampleCount(QuorumRun run) {
         return switch (this) {
             case READS_PER_SECOND, WRITES_PER_SECOND -> run.succeeded();
-            case READ_P50_MS, READ_P99_MS, READ_P999_MS -> run.reads().getTotalCount();
-            case WRITE_P50_MS, WRITE_P99_MS, WRITE_P999_MS -> run.writes().getTotalCount();
+            case READ_P50_MS, READ_P99_MS, READ_P999_MS -> run.readLatencies().getTotalCount();
+            case WRITE_P50_MS, WRITE_P99_MS, WRITE_P999_MS -> run.writeLatencies().getTotalCount();
             case STALE_PERCENT -> run.freshReads() + run.staleReads();
         };
     }
@@ -51,29 +51,29 @@ enum QuorumMetric {
         return switch (this) {
             case READS_PER_SECOND, WRITES_PER_SECOND -> 0;
             case READ_P50_MS, WRITE_P50_MS, STALE_PERCENT -> 1;
-            case READ_P99_MS, WRITE_P99_MS -> 100 * MIN_SAMPLES_BEYOND;
-            case READ_P999_MS, WRITE_P999_MS -> 1000 * MIN_SAMPLES_BEYOND;
+            case READ_P99_MS, WRITE_P99_MS -> 100 * MIN_TAIL_SAMPLES;
+            case READ_P999_MS, WRITE_P999_MS -> 1000 * MIN_TAIL_SAMPLES;
         };
     }
 
-    double of(List<QuorumRun> runs) {
+    double compute(List<QuorumRun> runs) {
         return switch (this) {
             case READS_PER_SECOND, WRITES_PER_SECOND ->
                     runs.stream().mapToDouble(QuorumRun::successesPerSecond).sum() / runs.size();
-            case READ_P50_MS -> millis(runs, QuorumRun::reads, 50);
-            case READ_P99_MS -> millis(runs, QuorumRun::reads, 99);
-            case READ_P999_MS -> millis(runs, QuorumRun::reads, 99.9);
-            case WRITE_P50_MS -> millis(runs, QuorumRun::writes, 50);
-            case WRITE_P99_MS -> millis(runs, QuorumRun::writes, 99);
-            case WRITE_P999_MS -> millis(runs, QuorumRun::writes, 99.9);
+            case READ_P50_MS -> percentileMillis(runs, QuorumRun::readLatencies, 50);
+            case READ_P99_MS -> percentileMillis(runs, QuorumRun::readLatencies, 99);
+            case READ_P999_MS -> percentileMillis(runs, QuorumRun::readLatencies, 99.9);
+            case WRITE_P50_MS -> percentileMillis(runs, QuorumRun::writeLatencies, 50);
+            case WRITE_P99_MS -> percentileMillis(runs, QuorumRun::writeLatencies, 99);
+            case WRITE_P999_MS -> percentileMillis(runs, QuorumRun::writeLatencies, 99.9);
             case STALE_PERCENT ->
                     100.0
                             * runs.stream().mapToLong(QuorumRun::staleReads).sum()
-                            / runs.stream().mapToLong(this::samples).sum();
+                            / runs.stream().mapToLong(this::sampleCount).sum();
         };
     }
 
-    private static double millis(
+    private static double percentileMillis(
             List<QuorumRun> runs, Function<QuorumRun, Histogram> latencies, double percentile) {
         Histogram pooled = QuorumRun.emptyHistogram();
         runs.forEach(run -> pooled.add(latencies.apply(run)));

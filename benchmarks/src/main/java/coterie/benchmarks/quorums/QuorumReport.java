@@ -19,7 +19,7 @@ import java.util.function.Function;
 record QuorumReport(QuorumResults results) {
 
     /** A row of a cost table: the reads or the writes of a setting. */
-    private record Request(String name, Estimate rate, Estimate p50, Estimate p99, Estimate p999) {}
+    private record CostRow(String name, Estimate rate, Estimate p50, Estimate p99, Estimate p999) {}
 
     void markdown(PrintWriter out) {
         out.printf("%nParentheses hold 95%% confidence intervals. A dash means too few samples.%n");
@@ -29,70 +29,79 @@ record QuorumReport(QuorumResults results) {
                         .column("N", QuorumSetting::n)
                         .column("R", QuorumSetting::r)
                         .column("W", QuorumSetting::w)
-                        .column("W + R > N", one -> one.overlaps() ? "yes" : "no")
+                        .column("W + R > N", setting -> setting.quorumsOverlap() ? "yes" : "no")
                         .column(
                                 "Failures tolerated: reads, writes",
-                                one -> (one.n() - one.r()) + ", " + (one.n() - one.w()));
+                                setting ->
+                                        (setting.n() - setting.r())
+                                                + ", "
+                                                + (setting.n() - setting.w()));
         for (Scenario scenario : results.scenarios()) {
             guarantees.column(
                     "Stale: " + scenario.label().replace('-', ' '),
-                    one -> stale(results.get(scenario, one, QuorumMetric.STALE_PERCENT)));
+                    setting ->
+                            formatStaleReads(
+                                    results.get(scenario, setting, QuorumMetric.STALE_PERCENT)));
         }
-        guarantees.markdown(results.settings(), out);
+        guarantees.printMarkdown(results.settings(), out);
         for (Scenario scenario : results.scenarios()) {
             out.printf("%n### %s%n%n", scenario.title());
-            new ResultTable<Request>()
-                    .column("Request", Request::name)
+            new ResultTable<CostRow>()
+                    .column("Request", CostRow::name)
                     .column("Per second", row -> cell(row.rate(), ""))
                     .column("p50 ms", row -> cell(row.p50(), ""))
                     .column("p99 ms", row -> cell(row.p99(), ""))
                     .column("p99.9 ms", row -> cell(row.p999(), ""))
                     .column("Latency samples", "%,d", row -> row.p50().samples())
-                    .markdown(requests(scenario), out);
+                    .printMarkdown(costRows(scenario), out);
         }
     }
 
-    private Collection<Request> requests(Scenario scenario) {
-        Map<String, Request> rows = new TreeMap<>();
+    private Collection<CostRow> costRows(Scenario scenario) {
+        Map<String, CostRow> rows = new TreeMap<>();
         for (QuorumSetting setting : results.settings()) {
-            Function<QuorumMetric, Estimate> get = metric -> results.get(scenario, setting, metric);
+            Function<QuorumMetric, Estimate> estimateOf =
+                    metric -> results.get(scenario, setting, metric);
             String read = format("N = %d, read, R = %d", setting.n(), setting.r());
             rows.put(
                     read,
-                    new Request(
+                    new CostRow(
                             read,
-                            get.apply(QuorumMetric.READS_PER_SECOND),
-                            get.apply(QuorumMetric.READ_P50_MS),
-                            get.apply(QuorumMetric.READ_P99_MS),
-                            get.apply(QuorumMetric.READ_P999_MS)));
+                            estimateOf.apply(QuorumMetric.READS_PER_SECOND),
+                            estimateOf.apply(QuorumMetric.READ_P50_MS),
+                            estimateOf.apply(QuorumMetric.READ_P99_MS),
+                            estimateOf.apply(QuorumMetric.READ_P999_MS)));
             String write = format("N = %d, write, W = %d", setting.n(), setting.w());
             rows.put(
                     write,
-                    new Request(
+                    new CostRow(
                             write,
-                            get.apply(QuorumMetric.WRITES_PER_SECOND),
-                            get.apply(QuorumMetric.WRITE_P50_MS),
-                            get.apply(QuorumMetric.WRITE_P99_MS),
-                            get.apply(QuorumMetric.WRITE_P999_MS)));
+                            estimateOf.apply(QuorumMetric.WRITES_PER_SECOND),
+                            estimateOf.apply(QuorumMetric.WRITE_P50_MS),
+                            estimateOf.apply(QuorumMetric.WRITE_P99_MS),
+                            estimateOf.apply(QuorumMetric.WRITE_P999_MS)));
         }
         return rows.values();
     }
 
-    private static String stale(Estimate estimate) {
-        return estimate.figure().value() == 0
+    private static String formatStaleReads(Estimate estimate) {
+        return estimate.measurement().value() == 0
                 ? format("0 of %,d", estimate.samples())
                 : cell(estimate, "%");
     }
 
     private static String cell(Estimate estimate, String unit) {
-        MeasuredValue figure = estimate.figure();
+        MeasuredValue measurement = estimate.measurement();
         String value =
-                Formats.twoDigits(figure.value()) + (Double.isNaN(figure.value()) ? "" : unit);
-        return Double.isNaN(figure.high())
+                Formats.twoSignificantDigits(measurement.value())
+                        + (Double.isNaN(measurement.value()) ? "" : unit);
+        return Double.isNaN(measurement.high())
                 ? value
                 : format(
                         "%s (%s–%s)",
-                        value, Formats.twoDigits(figure.low()), Formats.twoDigits(figure.high()));
+                        value,
+                        Formats.twoSignificantDigits(measurement.low()),
+                        Formats.twoSignificantDigits(measurement.high()));
     }
 
     Chart chart() {
@@ -106,9 +115,9 @@ record QuorumReport(QuorumResults results) {
                 results.scenarios().stream().map(this::panel).toList());
     }
 
-    private static BarGridChart.Label label(QuorumSetting setting) {
-        return new BarGridChart.Label(
-                format("N = %d, W + R %s N", setting.n(), setting.overlaps() ? ">" : "≤"),
+    private static BarGridChart.RowLabel label(QuorumSetting setting) {
+        return new BarGridChart.RowLabel(
+                format("N = %d, W + R %s N", setting.n(), setting.quorumsOverlap() ? ">" : "≤"),
                 format("R = %d, W = %d", setting.r(), setting.w()));
     }
 
@@ -123,9 +132,12 @@ record QuorumReport(QuorumResults results) {
 
     private List<BarGridChart.Bar> bars(Scenario scenario, QuorumMetric metric, String unit) {
         return results.settings().stream()
-                .map(setting -> results.get(scenario, setting, metric).figure())
-                .map(figure ->
-                        new BarGridChart.Bar(figure, unit, Formats.twoDigits(figure.value())))
+                .map(setting -> results.get(scenario, setting, metric).measurement())
+                .map(measurement ->
+                        new BarGridChart.Bar(
+                                measurement,
+                                unit,
+                                Formats.twoSignificantDigits(measurement.value())))
                 .toList();
     }
 }

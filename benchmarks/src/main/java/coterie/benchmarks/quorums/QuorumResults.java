@@ -18,7 +18,7 @@ record QuorumResults(List<Estimate> estimates) {
     record Row(Scenario scenario, QuorumSetting setting) {}
 
     /** A figure with its 95% confidence interval. What the samples do not support is NaN. */
-    record Estimate(Row row, QuorumMetric metric, MeasuredValue figure, long samples) {}
+    record Estimate(Row row, QuorumMetric metric, MeasuredValue measurement, long samples) {}
 
     static QuorumResults of(
             List<Scenario> scenarios, List<QuorumSetting> settings, List<QuorumRun> runs) {
@@ -34,14 +34,14 @@ record QuorumResults(List<Estimate> estimates) {
     }
 
     /** Bootstraps over whole runs, because one stall delays many requests of the same run. */
-    private static Estimate estimate(Row row, QuorumMetric metric, List<QuorumRun> all) {
+    private static Estimate estimate(Row row, QuorumMetric metric, List<QuorumRun> allRuns) {
         List<QuorumRun> runs =
-                all.stream()
-                        .filter(run -> run.subject().scenario() == row.scenario())
-                        .filter(run -> metric.uses(run.subject(), row.setting()))
+                allRuns.stream()
+                        .filter(run -> run.quorumCase().scenario() == row.scenario())
+                        .filter(run -> metric.includesCase(run.quorumCase(), row.setting()))
                         .toList();
-        long samples = runs.stream().mapToLong(metric::samples).sum();
-        double value = samples < metric.minSamples() ? Double.NaN : metric.of(runs);
+        long samples = runs.stream().mapToLong(metric::sampleCount).sum();
+        double value = samples < metric.minSamples() ? Double.NaN : metric.compute(runs);
         if (runs.size() < 2 || Double.isNaN(value)) {
             return new Estimate(
                     row, metric, new MeasuredValue(value, Double.NaN, Double.NaN), samples);
@@ -50,7 +50,7 @@ record QuorumResults(List<Estimate> estimates) {
         double[] values = new double[RESAMPLES];
         for (int i = 0; i < RESAMPLES; i++) {
             values[i] =
-                    metric.of(
+                    metric.compute(
                             random.ints(runs.size(), 0, runs.size()).mapToObj(runs::get).toList());
         }
         Arrays.sort(values);
@@ -63,31 +63,31 @@ record QuorumResults(List<Estimate> estimates) {
     }
 
     List<Scenario> scenarios() {
-        return estimates.stream().map(one -> one.row().scenario()).distinct().toList();
+        return estimates.stream().map(estimate -> estimate.row().scenario()).distinct().toList();
     }
 
     List<QuorumSetting> settings() {
-        return estimates.stream().map(one -> one.row().setting()).distinct().toList();
+        return estimates.stream().map(estimate -> estimate.row().setting()).distinct().toList();
     }
 
     Estimate get(Scenario scenario, QuorumSetting setting, QuorumMetric metric) {
         Row row = new Row(scenario, setting);
         return estimates.stream()
-                .filter(one -> one.metric() == metric && one.row().equals(row))
+                .filter(estimate -> estimate.metric() == metric && estimate.row().equals(row))
                 .findFirst()
                 .orElseGet(() -> new Estimate(row, metric, MeasuredValue.of(Double.NaN), 0));
     }
 
     void csv(PrintWriter out) {
         new ResultTable<Estimate>()
-                .column("scenario", one -> one.row().scenario().label())
-                .column("nrw", one -> one.row().setting().label())
-                .column("metric", one -> one.metric().label())
-                .column("value", one -> one.figure().value())
-                .column("low", one -> one.figure().low())
-                .column("high", one -> one.figure().high())
+                .column("scenario", estimate -> estimate.row().scenario().label())
+                .column("nrw", estimate -> estimate.row().setting().label())
+                .column("metric", estimate -> estimate.metric().label())
+                .column("value", estimate -> estimate.measurement().value())
+                .column("low", estimate -> estimate.measurement().low())
+                .column("high", estimate -> estimate.measurement().high())
                 .column("samples", Estimate::samples)
-                .csv(estimates, out);
+                .printCsv(estimates, out);
     }
 
     /** Parses the lines that {@link #csv} wrote. */
@@ -106,7 +106,7 @@ record QuorumResults(List<Estimate> estimates) {
         }
         try {
             return new Estimate(
-                    new Row(Scenario.labelled(fields[0]), QuorumSetting.parse(fields[1])),
+                    new Row(Scenario.fromLabel(fields[0]), QuorumSetting.parse(fields[1])),
                     QuorumMetric.valueOf(fields[2].toUpperCase(Locale.ROOT)),
                     new MeasuredValue(
                             Double.parseDouble(fields[3]),

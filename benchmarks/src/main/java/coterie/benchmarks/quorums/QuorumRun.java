@@ -9,22 +9,22 @@ import org.openjdk.jmh.results.Result;
  * The result of one measured iteration.
  *
  * @param score JMH's calls per second, including failed ones
- * @param reads the latencies of successful paced reads, in nanoseconds
- * @param writes the same for writes
+ * @param readLatencies the latencies of successful paced reads, in nanoseconds
+ * @param writeLatencies the same for writes
  */
 record QuorumRun(
-        QuorumCase subject,
+        QuorumCase quorumCase,
         double score,
         long succeeded,
         long failed,
         long freshReads,
         long staleReads,
-        Histogram reads,
-        Histogram writes) {
+        Histogram readLatencies,
+        Histogram writeLatencies) {
 
-    static QuorumRun of(QuorumCase subject, IterationResult result) {
+    static QuorumRun of(QuorumCase quorumCase, IterationResult result) {
         return new QuorumRun(
-                subject,
+                quorumCase,
                 result.getPrimaryResult().getScore(),
                 count(result, "succeeded"),
                 count(result, "failed"),

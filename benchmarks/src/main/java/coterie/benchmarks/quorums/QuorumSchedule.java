@@ -12,15 +12,15 @@ import java.util.function.Function;
  * Orders the iterations of a fork. On each cluster, every round visits all settings in a new random
  * order, so that a drift in the machine's speed favours none.
  *
- * @param warmUp the number of unmeasured iterations at the start of a fork
+ * @param warmUpIterations the number of unmeasured iterations at the start of a fork
  */
 record QuorumSchedule(
-        List<Scenario> scenarios, List<QuorumSetting> settings, int rounds, int warmUp) {
+        List<Scenario> scenarios, List<QuorumSetting> settings, int rounds, int warmUpIterations) {
 
     /** The unmeasured iterations after a change of cluster or of load. */
-    private static final int SETTLING = 2;
+    private static final int SETTLING_ITERATIONS = 2;
 
-    record Step(QuorumCase subject, boolean isMeasured) {}
+    record Step(QuorumCase quorumCase, boolean isMeasured) {}
 
     List<Step> steps(int fork) {
         Random random = new Random(fork);
@@ -29,21 +29,22 @@ record QuorumSchedule(
         List<Step> steps = new ArrayList<>();
         for (Scenario scenario : order) {
             for (int n : settings.stream().map(QuorumSetting::n).distinct().toList()) {
-                List<QuorumCase> saturated = new ArrayList<>();
-                saturated.addAll(cases(scenario, n, QuorumWorkload.WRITE, QuorumSetting::w));
-                saturated.addAll(cases(scenario, n, QuorumWorkload.READ, QuorumSetting::r));
-                List<QuorumCase> paced = cases(scenario, n, QuorumWorkload.PACED, one -> one);
+                List<QuorumCase> throughputCases = new ArrayList<>();
+                throughputCases.addAll(cases(scenario, n, QuorumWorkload.WRITE, QuorumSetting::w));
+                throughputCases.addAll(cases(scenario, n, QuorumWorkload.READ, QuorumSetting::r));
+                List<QuorumCase> pacedCases =
+                        cases(scenario, n, QuorumWorkload.PACED, setting -> setting);
                 if (steps.isEmpty()) {
-                    List<QuorumCase> mixed = new ArrayList<>(saturated);
+                    List<QuorumCase> warmUpCases = new ArrayList<>(throughputCases);
                     // The paced cases leave CPU time to the JIT compiler.
-                    mixed.addAll(paced);
-                    Collections.shuffle(mixed, random);
-                    addUnmeasured(steps, mixed, warmUp);
+                    warmUpCases.addAll(pacedCases);
+                    Collections.shuffle(warmUpCases, random);
+                    addUnmeasured(steps, warmUpCases, warmUpIterations);
                 }
-                addRounds(steps, saturated, rounds, random);
+                addRounds(steps, throughputCases, rounds, random);
                 // At N = 3, three settings contribute latencies to each R and W. At N = 5, most
                 // have one.
-                addRounds(steps, paced, n == 3 ? rounds : 2 * rounds, random);
+                addRounds(steps, pacedCases, n == 3 ? rounds : 2 * rounds, random);
             }
         }
         return steps;
@@ -54,12 +55,12 @@ record QuorumSchedule(
             Scenario scenario,
             int n,
             QuorumWorkload workload,
-            Function<QuorumSetting, Object> dependsOn) {
+            Function<QuorumSetting, Object> distinctBy) {
         Map<Object, QuorumCase> cases = new LinkedHashMap<>();
         for (QuorumSetting setting : settings) {
             if (setting.n() == n) {
                 cases.putIfAbsent(
-                        dependsOn.apply(setting), new QuorumCase(scenario, setting, workload));
+                        distinctBy.apply(setting), new QuorumCase(scenario, setting, workload));
             }
         }
         return List.copyOf(cases.values());
@@ -67,11 +68,11 @@ record QuorumSchedule(
 
     private static void addRounds(
             List<Step> steps, List<QuorumCase> cases, int count, Random random) {
-        addUnmeasured(steps, List.of(cases.getFirst(), cases.getLast()), SETTLING);
+        addUnmeasured(steps, List.of(cases.getFirst(), cases.getLast()), SETTLING_ITERATIONS);
         List<QuorumCase> order = new ArrayList<>(cases);
         for (int round = 0; round < count; round++) {
             Collections.shuffle(order, random);
-            order.forEach(one -> steps.add(new Step(one, true)));
+            order.forEach(quorumCase -> steps.add(new Step(quorumCase, true)));
         }
     }
 

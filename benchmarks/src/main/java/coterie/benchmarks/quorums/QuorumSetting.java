@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 record QuorumSetting(int n, int r, int w) {
 
     /** Those of the price list. */
-    static final List<QuorumSetting> LISTED =
+    static final List<QuorumSetting> COST_TABLE_SETTINGS =
             List.of(
                     new QuorumSetting(1, 1, 1),
                     new QuorumSetting(3, 1, 1),
@@ -26,7 +26,7 @@ record QuorumSetting(int n, int r, int w) {
                     new QuorumSetting(5, 3, 3));
 
     /** What {@code bench quorums} compares by default. */
-    static final List<QuorumSetting> COMPARED =
+    static final List<QuorumSetting> COMPARISON_SETTINGS =
             Stream.of(
                             "3/1/1", "3/1/2", "3/2/1", "3/2/2", "3/1/3", "3/3/1", "3/2/3", "3/3/2",
                             "3/3/3", "5/1/1", "5/3/3", "5/2/4", "5/1/5")
@@ -47,23 +47,23 @@ record QuorumSetting(int n, int r, int w) {
         return n + "/" + r + "/" + w;
     }
 
-    QuorumSize read() {
+    QuorumSize readQuorum() {
         return new QuorumSize(n, r);
     }
 
-    QuorumSize write() {
+    QuorumSize writeQuorum() {
         return new QuorumSize(n, w);
     }
 
     /** Whether every read meets a replica that has acknowledged the last write: W+R&gt;N. */
-    boolean overlaps() {
+    boolean quorumsOverlap() {
         return w + r > n;
     }
 
     /**
      * Whether it is measured with so many nodes: 3 where they suffice, else as many as it needs.
      */
-    boolean belongsTo(int nodes) {
+    boolean isMeasuredOn(int nodes) {
         return Math.max(3, n) == nodes;
     }
 

@@ -11,7 +11,7 @@ package coterie.benchmarks.quorums;
 record QuorumSize(int n, int required) {
 
     /** That of a strong key: a majority of three. */
-    static final QuorumSize STRONG = new QuorumSize(3, 2);
+    static final QuorumSize MAJORITY_OF_THREE = new QuorumSize(3, 2);
 
     QuorumSize {
         if (required < 1 || required > n) {
@@ -20,7 +20,7 @@ record QuorumSize(int n, int required) {
     }
 
     /** Reads what {@link #toString} writes, as {@code 3/2}. */
-    static QuorumSize of(String text) {
+    static QuorumSize parse(String text) {
         int slash = text.indexOf('/');
         return new QuorumSize(
                 Integer.parseInt(text.substring(0, slash)),

@@ -121,7 +121,7 @@ public final class QuorumsCommand extends BenchmarkCommand {
     }
 
     private int redraw(Path csv) throws IOException {
-        if (tables.areWritten()) {
+        if (tables.hasOutputDirectory()) {
             throw new IllegalArgumentException("--redraw writes beside its file: omit --output");
         }
         QuorumReport report = new QuorumReport(QuorumResults.parse(Files.readAllLines(csv)));
@@ -151,7 +151,7 @@ public final class QuorumsCommand extends BenchmarkCommand {
                 Map.of(CHART, report.chart()));
         for (QuorumRun run : measured) {
             if (run.failed() > 0) {
-                err().println(run.failed() + " requests failed in " + run.subject().encode());
+                err().println(run.failed() + " requests failed in " + run.quorumCase().encode());
             }
         }
         return failed == 0 ? 0 : 1;
@@ -167,9 +167,9 @@ public final class QuorumsCommand extends BenchmarkCommand {
         return new QuorumSchedule(
                 scenarios.isEmpty()
                         ? List.of(Scenario.values())
-                        : scenarios.stream().map(Scenario::labelled).distinct().toList(),
+                        : scenarios.stream().map(Scenario::fromLabel).distinct().toList(),
                 settings.isEmpty()
-                        ? QuorumSetting.COMPARED
+                        ? QuorumSetting.COMPARISON_SETTINGS
                         : settings.stream().map(QuorumSetting::parse).distinct().toList(),
                 runs,
                 (int) Math.ceil(warmup / seconds));
@@ -188,7 +188,7 @@ public final class QuorumsCommand extends BenchmarkCommand {
         RunResult result;
         try (TempDirectory directory = TempDirectory.create()) {
             Path file = directory.path().resolve("schedule");
-            Files.write(file, steps.stream().map(step -> step.subject().encode()).toList());
+            Files.write(file, steps.stream().map(step -> step.quorumCase().encode()).toList());
             result =
                     new Runner(options(steps, file), new ForkProgress(name, steps, err()))
                             .runSingle();
@@ -197,14 +197,14 @@ public final class QuorumsCommand extends BenchmarkCommand {
                 List.copyOf(result.getBenchmarkResults().iterator().next().getIterationResults());
         return IntStream.range(0, steps.size())
                 .filter(i -> steps.get(i).isMeasured())
-                .mapToObj(i -> QuorumRun.of(steps.get(i).subject(), iterations.get(i)))
+                .mapToObj(i -> QuorumRun.of(steps.get(i).quorumCase(), iterations.get(i)))
                 .toList();
     }
 
     private Options options(List<QuorumSchedule.Step> steps, Path file) {
         // One value for each parameter gives one fork. It gets this JVM's flags, which the report
         // lists.
-        QuorumCase first = steps.getFirst().subject();
+        QuorumCase first = steps.getFirst().quorumCase();
         List<String> flags = ManagementFactory.getRuntimeMXBean().getInputArguments();
         return new OptionsBuilder()
                 .include(QuorumBenchmark.class.getName())
@@ -213,7 +213,7 @@ public final class QuorumsCommand extends BenchmarkCommand {
                 .param("workload", first.workload().name())
                 .param("rate", Integer.toString(rate))
                 .jvmArgs(flags.toArray(String[]::new))
-                .jvmArgsAppend("-D" + QuorumBenchmark.SCHEDULE + "=" + file)
+                .jvmArgsAppend("-D" + QuorumBenchmark.SCHEDULE_PROPERTY + "=" + file)
                 .threads(clients)
                 .warmupIterations(0)
                 .measurementIterations(steps.size())

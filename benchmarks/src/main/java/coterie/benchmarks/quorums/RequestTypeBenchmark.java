@@ -68,7 +68,7 @@ public class RequestTypeBenchmark {
     @Param({"1/1", "3/1", "3/2", "3/3"})
     public String replicas = "3/1";
 
-    private QuorumSize need = new QuorumSize(3, 1);
+    private QuorumSize quorumSize = new QuorumSize(3, 1);
     private @Nullable InProcessCluster cluster;
 
     /** Made by JMH. */
@@ -76,16 +76,16 @@ public class RequestTypeBenchmark {
 
     /** Takes the cluster of that shape. */
     @Setup
-    public void stand() throws StartException, InterruptedException, IOException {
-        need = QuorumSize.of(replicas);
+    public void startCluster() throws StartException, InterruptedException, IOException {
+        quorumSize = QuorumSize.parse(replicas);
         cluster =
                 InProcessCluster.shared(
                         new ClusterSetup(
                                 nodes,
-                                LatencyProfile.labelled(links.toLowerCase(Locale.ROOT)),
+                                LatencyProfile.fromLabel(links.toLowerCase(Locale.ROOT)),
                                 fault,
                                 synced),
-                        QuorumSetting.LISTED);
+                        QuorumSetting.COST_TABLE_SETTINGS);
     }
 
     /** A fork cannot exit while nodes run. Without forks, the next case reuses the cluster. */
@@ -110,8 +110,8 @@ public class RequestTypeBenchmark {
 
         /** Lets the client know who it is among all. */
         @Setup
-        public void come(RequestTypeBenchmark prices, ThreadParams threads) {
-            InProcessCluster cluster = prices.cluster;
+        public void createClient(RequestTypeBenchmark benchmark, ThreadParams threads) {
+            InProcessCluster cluster = benchmark.cluster;
             if (cluster != null) {
                 client =
                         new InProcessClient(
@@ -126,59 +126,59 @@ public class RequestTypeBenchmark {
         }
 
         private InProcessClient client() {
-            InProcessClient present = client;
-            if (present == null) {
+            InProcessClient current = client;
+            if (current == null) {
                 throw new IllegalStateException("no client yet");
             }
-            return present;
+            return current;
         }
     }
 
     /** A read. */
     @Benchmark
     public void read(Caller caller) throws InterruptedException {
-        caller.count(caller.client().read(need, quorum));
+        caller.count(caller.client().read(quorumSize, quorum));
     }
 
     /** A write. */
     @Benchmark
     public void write(Caller caller) throws InterruptedException {
-        caller.count(caller.client().write(need, quorum));
+        caller.count(caller.client().write(quorumSize, quorum));
     }
 
     /** A read of a strong key. */
     @Benchmark
     public void strongRead(Caller caller) throws InterruptedException {
-        caller.count(caller.client().strong(false));
+        caller.count(caller.client().sendStrongRequest(false));
     }
 
     /** A write of one. */
     @Benchmark
     public void strongWrite(Caller caller) throws InterruptedException {
-        caller.count(caller.client().strong(true));
+        caller.count(caller.client().sendStrongRequest(true));
     }
 
     /** A read in a session. */
     @Benchmark
     public void sessionRead(Caller caller) throws InterruptedException {
-        caller.count(caller.client().read(QuorumSize.STRONG, Quorum.Kind.SESSION));
+        caller.count(caller.client().read(QuorumSize.MAJORITY_OF_THREE, Quorum.Kind.SESSION));
     }
 
     /** A write in a session, with its context. */
     @Benchmark
     public void sessionWrite(Caller caller) throws InterruptedException {
-        caller.count(caller.client().write(QuorumSize.STRONG, Quorum.Kind.SESSION));
+        caller.count(caller.client().write(QuorumSize.MAJORITY_OF_THREE, Quorum.Kind.SESSION));
     }
 
     /** A snapshot of two strong keys. */
     @Benchmark
     public void snapshot(Caller caller) throws InterruptedException {
-        caller.count(caller.client().several(false));
+        caller.count(caller.client().sendMultiKeyRequest(false));
     }
 
     /** A transaction that writes two. */
     @Benchmark
     public void transaction(Caller caller) throws InterruptedException {
-        caller.count(caller.client().several(true));
+        caller.count(caller.client().sendMultiKeyRequest(true));
     }
 }

@@ -11,12 +11,12 @@ public enum Scenario {
 
     private final String title;
     private final LatencyProfile links;
-    private final NodeCondition lastNode;
+    private final NodeCondition lastNodeCondition;
 
-    Scenario(String title, LatencyProfile links, NodeCondition lastNode) {
+    Scenario(String title, LatencyProfile links, NodeCondition lastNodeCondition) {
         this.title = title;
         this.links = links;
-        this.lastNode = lastNode;
+        this.lastNodeCondition = lastNodeCondition;
     }
 
     String title() {
@@ -27,7 +27,7 @@ public enum Scenario {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    static Scenario labelled(String label) {
+    static Scenario fromLabel(String label) {
         for (Scenario scenario : values()) {
             if (scenario.label().equals(label)) {
                 return scenario;
@@ -40,7 +40,7 @@ public enum Scenario {
                         + Stream.of(values()).map(Scenario::label).toList());
     }
 
-    ClusterSetup cluster(int nodes) {
-        return new ClusterSetup(nodes, links, lastNode, true);
+    ClusterSetup clusterSetup(int nodes) {
+        return new ClusterSetup(nodes, links, lastNodeCondition, true);
     }
 }

@@ -35,51 +35,57 @@ final class StalenessCharts {
     Map<String, Chart> all() {
         Map<String, Chart> charts = new LinkedHashMap<>();
         for (StalenessResult result : results) {
-            String links = result.shape().links().label().toLowerCase(Locale.ROOT);
-            charts.put(links, chart(result, WarsModel.Model.REMOTE));
-            charts.put(links + "-coordinated", chart(result, WarsModel.Model.COORDINATED));
+            String links = result.setup().linkLatency().label().toLowerCase(Locale.ROOT);
+            charts.put(links, chart(result, WarsModel.RequestRouting.REMOTE));
+            charts.put(links + "-coordinated", chart(result, WarsModel.RequestRouting.COORDINATED));
         }
         return charts;
     }
 
-    private Chart chart(StalenessResult result, WarsModel.Model model) {
-        String predicted = model == WarsModel.Model.REMOTE ? "PBS" : "PBS, told who coordinates";
+    private Chart chart(StalenessResult result, WarsModel.RequestRouting model) {
+        String modelName =
+                model == WarsModel.RequestRouting.REMOTE ? "PBS" : "PBS, told who coordinates";
         List<Series> series = new ArrayList<>();
-        for (StalenessResult.Series one : result.series()) {
+        for (StalenessResult.Series observed : result.series()) {
             series.add(
                     new Series(
-                            one.choice() + " measured",
-                            one.points().stream().map(StalenessCharts::measured).toList()));
-            double[] freshFrom = result.predicted(model, one.choice(), seed);
-            if (freshFrom != null) {
+                            observed.setting() + " measured",
+                            observed.points().stream()
+                                    .map(StalenessCharts::measuredPoint)
+                                    .toList()));
+            double[] freshnessDelays =
+                    result.predictFreshnessDelays(model, observed.setting(), seed);
+            if (freshnessDelays != null) {
                 series.add(
                         new Series(
-                                one.choice() + " " + predicted,
-                                one.points().stream()
-                                        .map(StalenessResult.Point::laterMillis)
-                                        .map(later -> predicted(freshFrom, later))
+                                observed.setting() + " " + modelName,
+                                observed.points().stream()
+                                        .map(StalenessResult.Point::delayMillis)
+                                        .map(delayMillis ->
+                                                predictedPoint(freshnessDelays, delayMillis))
                                         .toList(),
                                 true));
             }
         }
         return new LineChart(
-                "Fresh reads, and " + predicted + ": " + result.shape(),
+                "Fresh reads, and " + modelName + ": " + result.setup(),
                 Axis.squareRoot("ms after the acknowledgement"),
                 Axis.linear("% of reads that are fresh"),
                 series);
     }
 
-    private static Point measured(StalenessResult.Point point) {
-        double[] confidence = point.confidence();
+    private static Point measuredPoint(StalenessResult.Point point) {
+        double[] confidence = point.confidenceInterval();
         return new Point(
-                point.laterMillis(),
+                point.delayMillis(),
                 new MeasuredValue(
                         PERCENT * (1 - point.staleShare()),
                         PERCENT * (1 - confidence[1]),
                         PERCENT * (1 - confidence[0])));
     }
 
-    private static Point predicted(double[] freshFrom, double laterMillis) {
-        return new Point(laterMillis, PERCENT * (1 - WarsModel.staleShare(freshFrom, laterMillis)));
+    private static Point predictedPoint(double[] freshnessDelays, double delayMillis) {
+        return new Point(
+                delayMillis, PERCENT * (1 - WarsModel.staleFraction(freshnessDelays, delayMillis)));
     }
 }

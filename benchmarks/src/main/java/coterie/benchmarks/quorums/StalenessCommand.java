@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
         },
         footer = "coterie bench staleness --short --links wan")
 public final class StalenessCommand extends BenchmarkCommand {
-    private static final double MAX_MILLIS_QUICK = 50;
+    private static final double FAST_LINK_MAX_DELAY_MILLIS = 50;
     private static final int SHORT_TRIALS = 500;
     private static final int TRIALS = 3000;
     private static final int NODES = 3;
@@ -82,10 +82,11 @@ public final class StalenessCommand extends BenchmarkCommand {
             throw new IllegalArgumentException("--rate and --trials must be at least 1");
         }
         List<StalenessResult> results = new ArrayList<>();
-        for (LatencyProfile link : chosen()) {
-            ClusterSetup shape = new ClusterSetup(NODES, link, NodeCondition.QUIET, !async);
-            new ProgressPrinter(err()).line(shape.toString());
-            results.add(new StalenessTrial(plan(link)).run(shape));
+        for (LatencyProfile latencyProfile : selectedProfiles()) {
+            ClusterSetup setup =
+                    new ClusterSetup(NODES, latencyProfile, NodeCondition.QUIET, !async);
+            new ProgressPrinter(err()).println(setup.toString());
+            results.add(new StalenessExperiment(plan(latencyProfile)).run(setup));
         }
         StalenessTable table = new StalenessTable(results, seed);
         StalenessCharts charts = new StalenessCharts(results, seed);
@@ -93,44 +94,52 @@ public final class StalenessCommand extends BenchmarkCommand {
         return 0;
     }
 
-    private List<LatencyProfile> chosen() {
+    private List<LatencyProfile> selectedProfiles() {
         return links.isEmpty()
                 ? List.of(LatencyProfile.values())
-                : links.stream().map(LatencyProfile::labelled).toList();
+                : links.stream().map(LatencyProfile::fromLabel).toList();
     }
 
-    private StalenessTrial.Plan plan(LatencyProfile link) {
-        List<QuorumSetting> choices =
-                QuorumSetting.LISTED.stream().filter(choice -> !choice.overlaps()).toList();
-        Integer given = trials;
-        int standard = isShort ? SHORT_TRIALS : TRIALS;
-        return new StalenessTrial.Plan(
-                choices, times(link), given == null ? standard : given, rate, 2 * rate, seed);
+    private StalenessExperiment.Plan plan(LatencyProfile latencyProfile) {
+        List<QuorumSetting> settings =
+                QuorumSetting.COST_TABLE_SETTINGS.stream()
+                        .filter(setting -> !setting.quorumsOverlap())
+                        .toList();
+        Integer requestedTrials = trials;
+        int defaultTrials = isShort ? SHORT_TRIALS : TRIALS;
+        return new StalenessExperiment.Plan(
+                settings,
+                readDelaysMillis(latencyProfile),
+                requestedTrials == null ? defaultTrials : requestedTrials,
+                rate,
+                2 * rate,
+                seed);
     }
 
     /** From right after the acknowledgement to well beyond what the links let one expect. */
-    private List<Double> times(LatencyProfile link) {
-        double most =
-                switch (link) {
-                    case NONE, LNKD_SSD -> MAX_MILLIS_QUICK;
+    private List<Double> readDelaysMillis(LatencyProfile latencyProfile) {
+        double maxMillis =
+                switch (latencyProfile) {
+                    case NONE, LNKD_SSD -> FAST_LINK_MAX_DELAY_MILLIS;
                     case LNKD_DISK -> 200;
                     case WAN -> 300;
                     case YMMR -> 2000;
                 };
-        double[] all = {
+        double[] candidates = {
             0, .2, .5, 1, 2, 3, 5, 7.5, 10, 15, 20, 30, 50, 75, 100, 150, 200, 300, 500, 750, 1000,
             1500, 2000
         };
-        List<Double> fine = Arrays.stream(all).filter(millis -> millis <= most).boxed().toList();
+        List<Double> allDelays =
+                Arrays.stream(candidates).filter(millis -> millis <= maxMillis).boxed().toList();
         if (!isShort) {
-            return fine;
+            return allDelays;
         }
-        List<Double> coarse = new ArrayList<>();
-        for (int i = 0; i < fine.size(); i++) {
-            if (i % 2 == 0 || i == fine.size() - 1) {
-                coarse.add(fine.get(i));
+        List<Double> everySecondDelay = new ArrayList<>();
+        for (int i = 0; i < allDelays.size(); i++) {
+            if (i % 2 == 0 || i == allDelays.size() - 1) {
+                everySecondDelay.add(allDelays.get(i));
             }
         }
-        return coarse;
+        return everySecondDelay;
     }
 }

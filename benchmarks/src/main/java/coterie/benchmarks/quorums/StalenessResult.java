@@ -8,29 +8,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * The stale reads observed with one latency profile.
  *
- * @param shape the cluster configuration
- * @param times the measured message latencies
+ * @param setup the cluster configuration
+ * @param latencies the measured message latencies
  * @param series one for each choice of N, R and W
  */
-record StalenessResult(ClusterSetup shape, WarsSamples times, List<Series> series) {
+record StalenessResult(ClusterSetup setup, WarsSamples latencies, List<Series> series) {
 
     /** How many pairs of a write and a read each prediction is drawn from. */
-    private static final int DRAWS = 100_000;
+    private static final int SIMULATED_TRIALS = 100_000;
 
     StalenessResult {
         series = List.copyOf(series);
     }
 
     /**
-     * From when on reads would be fresh, as {@link WarsModel#freshFrom} has it, by the times
+     * From when on reads would be fresh, as {@link WarsModel#freshnessDelays} has it, by the times
      * measured; null where these are not complete.
      *
      * @param seed of what is drawn: the same gives the same
      */
-    double @Nullable [] predicted(WarsModel.Model model, QuorumSetting choice, long seed) {
-        return times.isComplete()
-                ? new WarsModel(times, new SplittableRandom(seed))
-                        .freshFrom(model, choice.n(), choice.r(), choice.w(), DRAWS)
+    double @Nullable [] predictFreshnessDelays(
+            WarsModel.RequestRouting model, QuorumSetting setting, long seed) {
+        return latencies.hasSamplesOfEveryKind()
+                ? new WarsModel(latencies, new SplittableRandom(seed))
+                        .freshnessDelays(
+                                model, setting.n(), setting.r(), setting.w(), SIMULATED_TRIALS)
                 : null;
     }
 
@@ -39,7 +41,7 @@ record StalenessResult(ClusterSetup shape, WarsSamples times, List<Series> serie
      *
      * @param points by ascending delay between acknowledgement and read, from 0
      */
-    record Series(QuorumSetting choice, List<Point> points) {
+    record Series(QuorumSetting setting, List<Point> points) {
 
         Series {
             points = List.copyOf(points);
@@ -49,45 +51,45 @@ record StalenessResult(ClusterSetup shape, WarsSamples times, List<Series> serie
          * The least measured time from which on no fewer than this share of reads was fresh; NaN if
          * not even the last one shows it.
          */
-        double visibleFrom(double share) {
-            double from = Double.NaN;
+        double visibilityMillis(double share) {
+            double minDelayMillis = Double.NaN;
             for (Point point : points.reversed()) {
                 if (point.staleShare() > 1 - share) {
                     break;
                 }
-                from = point.laterMillis();
+                minDelayMillis = point.delayMillis();
             }
-            return from;
+            return minDelayMillis;
         }
     }
 
     /**
      * The reads that started a given time after their write was acknowledged.
      *
-     * @param laterMillis that time
+     * @param delayMillis that time
      * @param reads how many returned a response
-     * @param stale how many of those did not return the write
+     * @param staleReads how many of those did not return the write
      */
-    record Point(double laterMillis, int reads, int stale) {
+    record Point(double delayMillis, int reads, int staleReads) {
 
         double staleShare() {
-            return reads == 0 ? Double.NaN : (double) stale / reads;
+            return reads == 0 ? Double.NaN : (double) staleReads / reads;
         }
 
         /**
          * The bounds within which the share lies with 95 % confidence (Wilson, 1927), which tell
          * something even where none was stale.
          */
-        double[] confidence() {
+        double[] confidenceInterval() {
             double z = 1.96;
             double share = staleShare();
             double center = (share + z * z / (2 * reads)) / (1 + z * z / reads);
-            double half =
+            double halfWidth =
                     z
                             / (1 + z * z / reads)
                             * Math.sqrt(
                                     share * (1 - share) / reads + z * z / (4.0 * reads * reads));
-            return new double[] {Math.max(0, center - half), Math.min(1, center + half)};
+            return new double[] {Math.max(0, center - halfWidth), Math.min(1, center + halfWidth)};
         }
     }
 }

@@ -1,7 +1,7 @@
 package coterie.benchmarks.quorums;
 
 import static coterie.benchmarks.harness.Formats.format;
-import static coterie.benchmarks.harness.Formats.number;
+import static coterie.benchmarks.harness.Formats.formatOrElse;
 
 import coterie.advice.WarsModel;
 import coterie.benchmarks.harness.ResultTable;
@@ -13,16 +13,16 @@ import org.jspecify.annotations.Nullable;
 /** Measured and predicted stale reads, as Markdown tables and CSV. */
 final class StalenessTable {
     /** The share of reads that must be fresh: the paper's t-visibility at 99.9 %. */
-    private static final double VISIBLE = .999;
+    private static final double VISIBILITY_QUANTILE = .999;
 
     /** One point of a series, with the predictions of both models for that series. */
     @SuppressWarnings("ArrayRecordComponent") // rows are never compared
     private record Row(
-            ClusterSetup shape,
+            ClusterSetup setup,
             StalenessResult.Series series,
             StalenessResult.Point point,
-            double @Nullable [] remote,
-            double @Nullable [] coordinated) {}
+            double @Nullable [] remotePrediction,
+            double @Nullable [] coordinatedPrediction) {}
 
     private final List<StalenessResult> results;
     private final long seed;
@@ -36,23 +36,33 @@ final class StalenessTable {
     void markdown(PrintWriter out) {
         ResultTable<Row> table =
                 new ResultTable<Row>()
-                        .column("N,R,W", row -> row.series().choice())
+                        .column("N,R,W", row -> row.series().setting())
                         .column("reads", "%,d", row -> row.point().reads())
-                        .column("stale right after the write (95 %)", row -> stale(row.point()))
-                        .column("PBS", row -> share(row.remote()))
-                        .column("coordinated", row -> share(row.coordinated()))
-                        .column("99.9 % fresh from, ms", row -> from(row.series()))
-                        .column("PBS", row -> visible(row.remote()))
-                        .column("coordinated", row -> visible(row.coordinated()));
+                        .column(
+                                "stale right after the write (95 %)",
+                                row -> measuredStalePercent(row.point()))
+                        .column("PBS", row -> predictedStalePercent(row.remotePrediction()))
+                        .column(
+                                "coordinated",
+                                row -> predictedStalePercent(row.coordinatedPrediction()))
+                        .column("99.9 % fresh from, ms", row -> measuredVisibility(row.series()))
+                        .column("PBS", row -> predictedVisibility(row.remotePrediction()))
+                        .column(
+                                "coordinated",
+                                row -> predictedVisibility(row.coordinatedPrediction()));
         for (StalenessResult result : results) {
-            ClusterSetup shape = result.shape();
-            out.printf("%n**%s**%n%n", shape);
-            out.printf("- link, writes: %s%n", shape.links().writes());
-            out.printf("- link, all else: %s%n", shape.links().others());
-            out.println("- one way, measured, p50 and p99.9 in ms: " + oneWay(result.times()));
+            ClusterSetup setup = result.setup();
+            out.printf("%n**%s**%n%n", setup);
+            out.printf("- link, writes: %s%n", setup.linkLatency().writeDelays());
+            out.printf("- link, all else: %s%n", setup.linkLatency().otherDelays());
+            out.println(
+                    "- one way, measured, p50 and p99.9 in ms: "
+                            + oneWayLatencies(result.latencies()));
             out.println();
-            table.markdown(
-                    result.series().stream().map(one -> rows(result, one).getFirst()).toList(),
+            table.printMarkdown(
+                    result.series().stream()
+                            .map(series -> rows(result, series).getFirst())
+                            .toList(),
                     out);
         }
     }
@@ -60,81 +70,94 @@ final class StalenessTable {
     /** Prints a line for each choice and time. */
     void csv(PrintWriter out) {
         List<Row> rows = new ArrayList<>();
-        results.forEach(result -> result.series().forEach(one -> rows.addAll(rows(result, one))));
+        results.forEach(
+                result -> result.series().forEach(series -> rows.addAll(rows(result, series))));
         new ResultTable<Row>()
-                .column("nodes", row -> row.shape().nodes())
-                .column("links", row -> row.shape().links().label())
-                .column("durability", row -> row.shape().durability())
-                .column("n", row -> row.series().choice().n())
-                .column("r", row -> row.series().choice().r())
-                .column("w", row -> row.series().choice().w())
-                .column("later_ms", "%.2f", row -> row.point().laterMillis())
+                .column("nodes", row -> row.setup().nodes())
+                .column("links", row -> row.setup().linkLatency().label())
+                .column("durability", row -> row.setup().durability())
+                .column("n", row -> row.series().setting().n())
+                .column("r", row -> row.series().setting().r())
+                .column("w", row -> row.series().setting().w())
+                .column("later_ms", "%.2f", row -> row.point().delayMillis())
                 .column("reads", row -> row.point().reads())
-                .column("stale", row -> row.point().stale())
+                .column("stale", row -> row.point().staleReads())
                 .column("stale_share", "%.5f", row -> row.point().staleShare())
-                .column("pbs_stale_share", "%.5f", row -> staleShare(row.remote(), row))
+                .column("pbs_stale_share", "%.5f", row -> staleShare(row.remotePrediction(), row))
                 .column(
                         "coordinated_stale_share",
                         "%.5f",
-                        row -> staleShare(row.coordinated(), row))
-                .csv(rows, out);
+                        row -> staleShare(row.coordinatedPrediction(), row))
+                .printCsv(rows, out);
     }
 
     private List<Row> rows(StalenessResult result, StalenessResult.Series series) {
-        double[] remote = result.predicted(WarsModel.Model.REMOTE, series.choice(), seed);
-        double[] coordinated = result.predicted(WarsModel.Model.COORDINATED, series.choice(), seed);
+        double[] remotePrediction =
+                result.predictFreshnessDelays(
+                        WarsModel.RequestRouting.REMOTE, series.setting(), seed);
+        double[] coordinatedPrediction =
+                result.predictFreshnessDelays(
+                        WarsModel.RequestRouting.COORDINATED, series.setting(), seed);
         return series.points().stream()
-                .map(point -> new Row(result.shape(), series, point, remote, coordinated))
+                .map(point ->
+                        new Row(
+                                result.setup(),
+                                series,
+                                point,
+                                remotePrediction,
+                                coordinatedPrediction))
                 .toList();
     }
 
-    private static String stale(StalenessResult.Point point) {
-        double[] bounds = point.confidence();
+    private static String measuredStalePercent(StalenessResult.Point point) {
+        double[] bounds = point.confidenceInterval();
         return format(
                 "%.1f %% (%.1f–%.1f)", 100 * point.staleShare(), 100 * bounds[0], 100 * bounds[1]);
     }
 
-    private static String from(StalenessResult.Series series) {
-        double from = series.visibleFrom(VISIBLE);
-        double last = series.points().getLast().laterMillis();
-        return Double.isNaN(from) ? "> " + millis(last) : millis(from);
+    private static String measuredVisibility(StalenessResult.Series series) {
+        double visibilityMillis = series.visibilityMillis(VISIBILITY_QUANTILE);
+        double maxDelayMillis = series.points().getLast().delayMillis();
+        return Double.isNaN(visibilityMillis)
+                ? "> " + millis(maxDelayMillis)
+                : millis(visibilityMillis);
     }
 
-    private static String share(double @Nullable [] freshFrom) {
-        return freshFrom == null
+    private static String predictedStalePercent(double @Nullable [] freshnessDelays) {
+        return freshnessDelays == null
                 ? "–"
-                : format("%.1f %%", 100 * WarsModel.staleShare(freshFrom, 0));
+                : format("%.1f %%", 100 * WarsModel.staleFraction(freshnessDelays, 0));
     }
 
-    private static String visible(double @Nullable [] freshFrom) {
-        return freshFrom == null
+    private static String predictedVisibility(double @Nullable [] freshnessDelays) {
+        return freshnessDelays == null
                 ? "–"
-                : millis(Math.max(0, WarsModel.quantile(freshFrom, VISIBLE)));
+                : millis(Math.max(0, WarsModel.quantile(freshnessDelays, VISIBILITY_QUANTILE)));
     }
 
-    private static double staleShare(double @Nullable [] freshFrom, Row row) {
-        return freshFrom == null
+    private static double staleShare(double @Nullable [] freshnessDelays, Row row) {
+        return freshnessDelays == null
                 ? Double.NaN
-                : WarsModel.staleShare(freshFrom, row.point().laterMillis());
+                : WarsModel.staleFraction(freshnessDelays, row.point().delayMillis());
     }
 
-    private static String oneWay(WarsSamples times) {
+    private static String oneWayLatencies(WarsSamples latencies) {
         return "W %s, A %s, R %s, S %s, local %s"
                 .formatted(
-                        ends(times.w()),
-                        ends(times.a()),
-                        ends(times.r()),
-                        ends(times.s()),
-                        ends(times.local()));
+                        medianAndP999(latencies.writeMillis()),
+                        medianAndP999(latencies.ackMillis()),
+                        medianAndP999(latencies.readMillis()),
+                        medianAndP999(latencies.responseMillis()),
+                        medianAndP999(latencies.localWriteMillis()));
     }
 
-    private static String ends(double[] sorted) {
+    private static String medianAndP999(double[] sorted) {
         return millis(WarsModel.quantile(sorted, .5))
                 + "–"
                 + millis(WarsModel.quantile(sorted, .999));
     }
 
     private static String millis(double millis) {
-        return number(millis < 10 ? "%.2f" : "%.1f", millis, "–");
+        return formatOrElse(millis < 10 ? "%.2f" : "%.1f", millis, "–");
     }
 }

@@ -20,105 +20,120 @@ import org.jspecify.annotations.Nullable;
  */
 final class WarsRecorder implements LinkObserver {
 
-    private final LatencySamples w = new LatencySamples();
-    private final LatencySamples a = new LatencySamples();
-    private final LatencySamples r = new LatencySamples();
-    private final LatencySamples s = new LatencySamples();
-    private final Map<Asked, Crossing> inProgress = new ConcurrentHashMap<>();
-    private final Map<Key, Long> firstSent = new ConcurrentHashMap<>();
+    private final LatencySamples writeLatencies = new LatencySamples();
+    private final LatencySamples ackLatencies = new LatencySamples();
+    private final LatencySamples readLatencies = new LatencySamples();
+    private final LatencySamples responseLatencies = new LatencySamples();
+    private final Map<RequestKey, RoundTrip> inFlight = new ConcurrentHashMap<>();
+    private final Map<Key, Long> firstSentNanos = new ConcurrentHashMap<>();
     private volatile boolean recording;
 
-    private record Asked(NodeId by, long id) {}
+    private record RequestKey(NodeId sender, long id) {}
 
     /**
      * A request in flight, with the times at which it and its reply were sent; the latter is 0
      * until then.
      */
-    private record Crossing(
-            LatencySamples there, LatencySamples back, long leftNanos, long answeredNanos) {}
+    private record RoundTrip(
+            LatencySamples requestLatencies,
+            LatencySamples replyLatencies,
+            long requestSentNanos,
+            long replySentNanos) {}
 
     /** From now on times are kept. */
-    void record() {
+    void startRecording() {
         recording = true;
     }
 
     /**
      * When the key's write was first sent to another replica, or null if it was not; forgets it.
      */
-    @Nullable Long takeFirstSent(Key key) {
-        return firstSent.remove(key);
+    @Nullable Long removeFirstSentNanos(Key key) {
+        return firstSentNanos.remove(key);
     }
 
     /** What was measured until now, with local times of writes that somebody else measured. */
-    WarsSamples oneWay(LatencySamples local) {
-        return new WarsSamples(w.sorted(), a.sorted(), r.sorted(), s.sorted(), local.sorted());
+    WarsSamples samples(LatencySamples local) {
+        return new WarsSamples(
+                writeLatencies.sorted(),
+                ackLatencies.sorted(),
+                readLatencies.sorted(),
+                responseLatencies.sorted(),
+                local.sorted());
     }
 
     @Override
-    public void sent(NodeId from, NodeId to, Message message) {
+    public void onSend(NodeId from, NodeId to, Message message) {
         long now = System.nanoTime();
         switch (message) {
             case WriteRequest.Replicate write -> {
-                firstSent.putIfAbsent(write.key(), now);
-                begin(new Asked(from, write.id()), w, a, now);
+                firstSentNanos.putIfAbsent(write.key(), now);
+                trackRequest(new RequestKey(from, write.id()), writeLatencies, ackLatencies, now);
             }
-            case PeerRequest.Read read -> begin(new Asked(from, read.id()), r, s, now);
+            case PeerRequest.Read read ->
+                    trackRequest(
+                            new RequestKey(from, read.id()), readLatencies, responseLatencies, now);
             case PeerReply.Stored _, PeerReply.ReadReply _ ->
-                    inProgress.computeIfPresent(
-                            new Asked(to, message.id()),
-                            (_, crossing) ->
-                                    new Crossing(
-                                            crossing.there,
-                                            crossing.back,
-                                            crossing.leftNanos,
+                    inFlight.computeIfPresent(
+                            new RequestKey(to, message.id()),
+                            (_, roundTrip) ->
+                                    new RoundTrip(
+                                            roundTrip.requestLatencies,
+                                            roundTrip.replyLatencies,
+                                            roundTrip.requestSentNanos,
                                             now));
             default -> {}
         }
     }
 
-    private void begin(Asked asked, LatencySamples there, LatencySamples back, long now) {
+    private void trackRequest(
+            RequestKey requestKey,
+            LatencySamples requestLatencies,
+            LatencySamples replyLatencies,
+            long now) {
         if (recording) {
-            inProgress.put(asked, new Crossing(there, back, now, 0));
+            inFlight.put(requestKey, new RoundTrip(requestLatencies, replyLatencies, now, 0));
         }
     }
 
-    private void heard(NodeId self, Message message) {
+    private void onReceive(NodeId self, Message message) {
         if (message instanceof PeerReply.Stored || message instanceof PeerReply.ReadReply) {
-            Crossing crossing = inProgress.remove(new Asked(self, message.id()));
-            if (crossing != null && crossing.answeredNanos != 0) {
-                crossing.there.addNanos(crossing.answeredNanos - crossing.leftNanos);
-                crossing.back.addNanos(System.nanoTime() - crossing.answeredNanos);
+            RoundTrip roundTrip = inFlight.remove(new RequestKey(self, message.id()));
+            if (roundTrip != null && roundTrip.replySentNanos != 0) {
+                roundTrip.requestLatencies.addNanos(
+                        roundTrip.replySentNanos - roundTrip.requestSentNanos);
+                roundTrip.replyLatencies.addNanos(System.nanoTime() - roundTrip.replySentNanos);
             }
         }
     }
 
     @Override
-    public PeerListener hearing(NodeId self, PeerListener node) {
+    public PeerListener wrapListener(NodeId self, PeerListener listener) {
         return new PeerListener() {
             @Override
-            public void received(NodeId from, Message message) {
-                heard(self, message);
-                node.received(from, message);
+            public void onMessage(NodeId from, Message message) {
+                onReceive(self, message);
+                listener.onMessage(from, message);
             }
 
             @Override
-            public void connected(NodeId peer) {
-                node.connected(peer);
+            public void onConnected(NodeId peer) {
+                listener.onConnected(peer);
             }
 
             @Override
-            public void disconnected(NodeId peer) {
-                node.disconnected(peer);
+            public void onDisconnected(NodeId peer) {
+                listener.onDisconnected(peer);
             }
 
             @Override
-            public void turnedAway(NodeId by, String detail) {
-                node.turnedAway(by, detail);
+            public void onRejectedAsFormerMember(NodeId sender, String detail) {
+                listener.onRejectedAsFormerMember(sender, detail);
             }
 
             @Override
-            public void ahead(NodeId stranger, Epoch epoch) {
-                node.ahead(stranger, epoch);
+            public void onUnknownNodeWithNewerEpoch(NodeId peer, Epoch epoch) {
+                listener.onUnknownNodeWithNewerEpoch(peer, epoch);
             }
         };
     }

@@ -4,7 +4,7 @@
  *
  * <p>Read {@link coterie.benchmarks.quorums.QuorumBenchmark} first. All three commands run an
  * {@link coterie.benchmarks.quorums.InProcessCluster}, to whose links {@link
- * coterie.benchmarks.quorums.DelayedWires} adds latency.
+ * coterie.benchmarks.quorums.LatencyInjector} adds latency.
  *
  * <p>This package must not depend on a node's internals. It supplies the links, sends requests as a
  * client does, and times them.

@@ -23,8 +23,8 @@ final class CountingTransport {
     private static final long DELAY_NANOS = 100_000;
 
     private final Network network;
-    private final Map<RepairTraffic, Long> messages = new EnumMap<>(RepairTraffic.class);
-    private final Map<RepairTraffic, Long> bytes = new EnumMap<>(RepairTraffic.class);
+    private final Map<RepairMessageKind, Long> messages = new EnumMap<>(RepairMessageKind.class);
+    private final Map<RepairMessageKind, Long> bytes = new EnumMap<>(RepairMessageKind.class);
 
     CountingTransport(VirtualTime time) {
         this.network = new Network(time, DELAY_NANOS);
@@ -37,30 +37,30 @@ final class CountingTransport {
     }
 
     /** Encodes a message now, and decodes it where it arrives. */
-    void carry(Message message, Consumer<Message> receiver) {
+    void send(Message message, Consumer<Message> receiver) {
         byte[] payload = Frames.encode(message);
         if (!(message instanceof Gossip)) {
-            RepairTraffic traffic = trafficOf(message);
-            messages.merge(traffic, 1L, Long::sum);
-            bytes.merge(traffic, (long) Frames.HEADER_BYTES + payload.length, Long::sum);
+            RepairMessageKind kind = kindOf(message);
+            messages.merge(kind, 1L, Long::sum);
+            bytes.merge(kind, (long) Frames.HEADER_BYTES + payload.length, Long::sum);
         }
         network.deliver(() -> receiver.accept(Frames.decode(payload)));
     }
 
-    private static RepairTraffic trafficOf(Message message) {
+    private static RepairMessageKind kindOf(Message message) {
         return switch (message) {
             case RepairRequest.TreeNode _,
                     RepairReply.TreeDigests _,
                     RepairRequest.RehashLeaves _,
                     RepairReply.Rehashed _ ->
-                    RepairTraffic.TREES;
-            case RepairRequest.LeafVersions _, RepairReply.Versions _ -> RepairTraffic.VERSIONS;
+                    RepairMessageKind.TREES;
+            case RepairRequest.LeafVersions _, RepairReply.Versions _ -> RepairMessageKind.VERSIONS;
             case PeerRequest.Read _,
                     PeerReply.ReadReply _,
                     WriteRequest.Replicate _,
                     WriteRequest.ReplicateDelta _,
                     PeerReply.Stored _ ->
-                    RepairTraffic.OBJECTS;
+                    RepairMessageKind.OBJECTS;
             default -> throw new IllegalStateException("no part of an exchange: " + message);
         };
     }
@@ -73,11 +73,11 @@ final class CountingTransport {
         return sum(bytes);
     }
 
-    long bytes(RepairTraffic traffic) {
-        return bytes.getOrDefault(traffic, 0L);
+    long bytes(RepairMessageKind kind) {
+        return bytes.getOrDefault(kind, 0L);
     }
 
-    private static long sum(Map<RepairTraffic, Long> counts) {
+    private static long sum(Map<RepairMessageKind, Long> counts) {
         return counts.values().stream().mapToLong(Long::longValue).sum();
     }
 }

@@ -4,13 +4,13 @@ import coterie.replication.Node;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.UpdateListener;
@@ -38,52 +38,55 @@ final class InMemoryNode {
             VirtualTime time,
             SplittableRandom random,
             BiConsumer<NodeId, Message> send) {
-        SplittableRandom forDisk = random.split();
+        SplittableRandom diskRandom = random.split();
         FakeEnvironment environment =
                 new FakeEnvironment(
                         time,
                         random.split(),
                         (to, message) -> {
                             if (to.equals(id)) {
-                                time.later(0, () -> node().peerListener().received(id, message));
+                                time.schedule(
+                                        0, () -> node().peerListener().onMessage(id, message));
                             } else {
                                 send.accept(to, message);
                             }
                         });
         this.engine =
                 environment
-                        .open(
+                        .openShard(
                                 new SimulatedDisk(),
                                 ring.partitioner(),
                                 StorageSettings.defaults(1),
                                 SYNC_NANOS,
-                                forDisk)
+                                diskRandom)
                         .engine();
-        NodeSettings settings = onlyWhenTold();
+        NodeSettings settings = settingsWithoutPeriodicRepair();
         this.node =
                 new Node(
                         id,
                         ClusterMetadata.initial(ring),
                         settings,
-                        List.of(new ShardParts(environment, environment, engine, _ -> {})));
+                        List.of(new ShardDependencies(environment, environment, engine, _ -> {})));
     }
 
-    private static NodeSettings onlyWhenTold() {
-        NodeSettings usual = NodeSettings.DEFAULT;
+    private static NodeSettings settingsWithoutPeriodicRepair() {
+        NodeSettings defaults = NodeSettings.DEFAULT;
         RepairSettings repair = RepairSettings.DEFAULT;
         return new NodeSettings(
-                usual.siblings(),
-                usual.probeIntervalNanos(),
-                usual.requestsInFlight(),
-                usual.hints(),
+                defaults.siblingLimits(),
+                defaults.probeIntervalNanos(),
+                defaults.maxRequestsInFlight(),
+                defaults.hints(),
                 new RepairSettings(false, repair.intervalMillis(), repair.tombstoneMinAgeMillis()),
-                usual.backgroundBytesPerSecond());
+                defaults.backgroundBytesPerSecond());
     }
 
     /** Stores what another replica might have brought. */
-    void store(KeyVersion written, UpdateListener listener) {
-        Merge merge = new Merge(new SharedRecord(written.siblings(), TwoReplicas.COPIES), false);
-        engine.update(new Slot.Own(written.key()), merge, listener);
+    void store(KeyVersion version, UpdateListener listener) {
+        Merge merge =
+                new Merge(
+                        new ReplicatedRecord(version.siblings(), TwoReplicas.REPLICA_COUNT), false);
+        engine.update(new Slot.LocalReplica(version.key()), merge, listener);
     }
 
     Node node() {

@@ -24,28 +24,29 @@ record KeyVersion(Key key, Siblings siblings, int version) {
     private static final long WRITTEN_AT_MILLIS = 1_795_000_000_000L;
 
     /** How far apart the versions of the keys are counted, so that no two share a dot. */
-    private static final long MAX_KEYS = 1L << 32;
+    private static final long COUNTER_STRIDE = 1L << 32;
 
     /**
      * A version of the key of a number.
      *
      * @param valueBytes length of its value
      */
-    static KeyVersion of(int key, int version, int valueBytes) {
-        Actor actor = new Actor(INCARNATION, key + 1L);
+    static KeyVersion of(int keyIndex, int version, int valueBytes) {
+        Actor actor = new Actor(INCARNATION, keyIndex + 1L);
         Siblings siblings = Siblings.NONE;
-        Dot dot = new Dot(actor, key + 1L + (version - 1) * MAX_KEYS);
+        Dot dot = new Dot(actor, keyIndex + 1L + (version - 1) * COUNTER_STRIDE);
         Content value = new Content("application/octet-stream", new byte[valueBytes]);
         siblings = siblings.write(CausalContext.EMPTY, new Sibling(dot, WRITTEN_AT_MILLIS, value));
         byte[] name =
-                String.format(Locale.ROOT, "user%012d", key).getBytes(StandardCharsets.US_ASCII);
+                String.format(Locale.ROOT, "user%012d", keyIndex)
+                        .getBytes(StandardCharsets.US_ASCII);
         return new KeyVersion(Key.of("bench", name), siblings, version);
     }
 
     /** How long its record is, as it is stored. */
-    long bytes() {
+    long storedBytes() {
         Output out = new Output();
-        RecordCodec.encode(out, new StoredRecord(siblings, TwoReplicas.COPIES, null, true));
+        RecordCodec.encode(out, new StoredRecord(siblings, TwoReplicas.REPLICA_COUNT, null, true));
         return out.toBytes().length;
     }
 }

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TreeMaintenanceTrial {
     private static final Partitioner PARTITIONER = new Partitioner(TwoReplicas.PARTITIONS);
-    private static final int COPIES = 3;
-    private static final int IN_FLIGHT = 64;
+    private static final int REPLICA_COUNT = 3;
+    private static final int BATCH_SIZE = 64;
     private static final long WRITTEN_AT_MILLIS = 1_795_000_000_000L;
     private static final SiblingLimits LIMITS = new SiblingLimits(100, 10L << 20);
 
@@ -46,28 +46,28 @@ final class TreeMaintenanceTrial {
     private final String threadPrefix;
     private final int valueBytes;
     private final Key[] keys;
-    private final @Nullable StoredRecord[] held;
-    private final TreeUpdater upkeep = new TreeUpdater(PARTITIONER, true);
+    private final @Nullable StoredRecord[] records;
+    private final TreeUpdater treeUpdater = new TreeUpdater(PARTITIONER, true);
     private final SplittableRandom random = new SplittableRandom(1);
     private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     private final AtomicReference<@Nullable UpdateOutcome> failure = new AtomicReference<>();
 
-    private int stored;
+    private int completedWrites;
 
     /** The change that a write made to a record. */
-    private record Changed(Key key, @Nullable StoredRecord before, StoredRecord after) {}
+    private record RecordUpdate(Key key, @Nullable StoredRecord before, StoredRecord after) {}
 
     /**
      * The CPU time of a batch of writes.
      *
      * @param writerNanos the CPU time of the shard's threads per write, including tree maintenance
-     * @param upkeepNanos the CPU time of tree maintenance alone per write
+     * @param treeNanos the CPU time of tree maintenance alone per write
      */
-    record Took(double writerNanos, double upkeepNanos) {
+    record CpuCost(double writerNanos, double treeNanos) {
 
         /** The upkeep over what the writer would have taken without it. */
-        double share() {
-            return upkeepNanos / (writerNanos - upkeepNanos);
+        double overhead() {
+            return treeNanos / (writerNanos - treeNanos);
         }
     }
 
@@ -80,7 +80,7 @@ final class TreeMaintenanceTrial {
         this.threadPrefix = threadPrefix;
         this.valueBytes = valueBytes;
         this.keys = new Key[keyCount];
-        this.held = new @Nullable StoredRecord[keyCount];
+        this.records = new @Nullable StoredRecord[keyCount];
         Arrays.setAll(
                 keys,
                 i ->
@@ -96,22 +96,23 @@ final class TreeMaintenanceTrial {
 
     /** Gives every key its first value. */
     void fill() throws InterruptedException {
-        int[] each = new int[keys.length];
-        Arrays.setAll(each, i -> i);
-        long _ = write(each);
+        int[] allKeys = new int[keys.length];
+        Arrays.setAll(allKeys, i -> i);
+        long _ = writeAndTimeTreeUpdates(allKeys);
     }
 
     /**
      * Overwrites so many keys, drawn evenly, each with the context of what it holds. Of those that
      * are in progress at a time, none is drawn twice.
      */
-    Took measure(int writes) throws InterruptedException {
-        int[] drawn = random.ints(writes, 0, keys.length).toArray();
+    CpuCost measure(int writes) throws InterruptedException {
+        int[] keyIndexes = random.ints(writes, 0, keys.length).toArray();
         long before = writerNanos();
-        stored = 0;
-        long upkeepNanos = write(drawn);
+        completedWrites = 0;
+        long treeNanos = writeAndTimeTreeUpdates(keyIndexes);
         long writerNanos = writerNanos() - before;
-        return new Took((double) writerNanos / stored, (double) upkeepNanos / stored);
+        return new CpuCost(
+                (double) writerNanos / completedWrites, (double) treeNanos / completedWrites);
     }
 
     /** Of the thread that writes the log, and of the one that brings it into LMDB. */
@@ -126,70 +127,73 @@ final class TreeMaintenanceTrial {
     /**
      * The upkeep follows upon each few writes, while their records are as fresh as to the writer.
      */
-    private long write(int[] drawn) throws InterruptedException {
-        long upkeepNanos = 0;
-        for (int from = 0; from < drawn.length; from += IN_FLIGHT) {
-            int[] together =
-                    Arrays.stream(drawn, from, Math.min(from + IN_FLIGHT, drawn.length))
+    private long writeAndTimeTreeUpdates(int[] keyIndexes) throws InterruptedException {
+        long treeNanos = 0;
+        for (int from = 0; from < keyIndexes.length; from += BATCH_SIZE) {
+            int[] batch =
+                    Arrays.stream(keyIndexes, from, Math.min(from + BATCH_SIZE, keyIndexes.length))
                             .distinct()
                             .toArray();
-            List<Changed> changes = new ArrayList<>(together.length);
-            Semaphore done = new Semaphore(0);
-            for (int key : together) {
-                write(key, changes, done);
+            List<RecordUpdate> changes = new ArrayList<>(batch.length);
+            Semaphore completions = new Semaphore(0);
+            for (int key : batch) {
+                write(key, changes, completions);
             }
-            done.acquire(together.length);
+            completions.acquire(batch.length);
             UpdateOutcome failed = failure.get();
             if (failed != null) {
                 throw new IllegalStateException("not stored: " + failed);
             }
-            upkeepNanos += upkeepOf(changes);
-            stored += together.length;
+            treeNanos += timeTreeUpdates(changes);
+            completedWrites += batch.length;
         }
-        return upkeepNanos;
+        return treeNanos;
     }
 
-    private void write(int key, List<Changed> changes, Semaphore done) {
-        StoredRecord before = held[key];
+    private void write(int key, List<RecordUpdate> changes, Semaphore completions) {
+        StoredRecord before = records[key];
         byte[] value = new byte[valueBytes];
         random.nextBytes(value);
-        CausalContext seen = before == null ? null : before.siblings().context();
+        CausalContext context = before == null ? null : before.siblings().context();
         CoordinatedWrite write =
                 new CoordinatedWrite(
-                        seen,
+                        context,
                         new Content("application/octet-stream", value),
                         WRITTEN_AT_MILLIS,
-                        COPIES,
+                        REPLICA_COUNT,
                         LIMITS);
         engine.update(
-                new Slot.Own(keys[key]),
+                new Slot.LocalReplica(keys[key]),
                 write,
                 new UpdateListener() {
                     @Override
-                    public void completed(UpdateOutcome outcome) {
+                    public void onCompleted(UpdateOutcome outcome) {
                         if (outcome instanceof UpdateOutcome.Durable durable
                                 && durable.change() instanceof Change.Store store) {
                             synchronized (changes) {
-                                held[key] = store.record();
-                                changes.add(new Changed(keys[key], before, store.record()));
+                                records[key] = store.record();
+                                changes.add(new RecordUpdate(keys[key], before, store.record()));
                             }
                         } else {
                             failure.set(outcome);
                         }
-                        done.release();
+                        completions.release();
                     }
                 });
     }
 
-    private long upkeepOf(List<Changed> changes) {
+    private long timeTreeUpdates(List<RecordUpdate> changes) {
         long before = threads.getCurrentThreadCpuTime();
-        for (Changed change : changes) {
+        for (RecordUpdate change : changes) {
             RecordLookup old =
                     change.before() == null
                             ? RecordLookup.Missing.MISSING
                             : new RecordLookup.Found(change.before());
-            upkeep.changed(
-                    change.key(), TreeUpdater.counted(change.key(), old), false, change.after());
+            treeUpdater.onRecordChanged(
+                    change.key(),
+                    TreeUpdater.contributionOf(change.key(), old),
+                    false,
+                    change.after());
         }
         return threads.getCurrentThreadCpuTime() - before;
     }

@@ -19,12 +19,12 @@ import java.util.function.BooleanSupplier;
 final class TwoReplicas {
 
     /** Each key is held by both. */
-    static final int COPIES = 2;
+    static final int REPLICA_COUNT = 2;
 
     static final int PARTITIONS = 64;
 
     /** Updates that are stored at a time. */
-    private static final int BATCH = 512;
+    private static final int MAX_PENDING_UPDATES = 512;
 
     /** After which something is wrong. */
     private static final long TIMEOUT_NANOS = 3_600_000_000_000L;
@@ -32,12 +32,12 @@ final class TwoReplicas {
     private static final List<NodeId> IDS = List.of(new NodeId("n1"), new NodeId("n2"));
 
     private final VirtualTime time = new VirtualTime();
-    private final CountingTransport wire = new CountingTransport(time);
+    private final CountingTransport transport = new CountingTransport(time);
     private final List<InMemoryNode> replicas;
     private final int valueBytes;
     private int keys;
     private int newestVersion = 1;
-    private int inProgress;
+    private int pendingUpdates;
     private int lastRound;
 
     /**
@@ -61,24 +61,28 @@ final class TwoReplicas {
                                         (to, message) -> send(id, to, message)))
                         .toList();
         replicas.forEach(replica -> replica.node().start());
-        replicas.getFirst().node().peerListener().connected(IDS.getLast());
-        replicas.getLast().node().peerListener().connected(IDS.getFirst());
+        replicas.getFirst().node().peerListener().onConnected(IDS.getLast());
+        replicas.getLast().node().peerListener().onConnected(IDS.getFirst());
         runUntil(() -> replicas.stream().allMatch(replica -> replica.node().isVerified()));
     }
 
     private void send(NodeId from, NodeId to, Message message) {
-        wire.carry(
+        transport.send(
                 message,
-                heard -> replicas.get(IDS.indexOf(to)).node().peerListener().received(from, heard));
+                received ->
+                        replicas.get(IDS.indexOf(to))
+                                .node()
+                                .peerListener()
+                                .onMessage(from, received));
     }
 
     /** Gives both the same first version of keys, up to so many. */
-    void fill(int upTo) {
-        for (; keys < upTo; keys++) {
-            KeyVersion written = KeyVersion.of(keys, 1, valueBytes);
-            replicas.forEach(replica -> store(replica, written));
+    void fill(int keyCount) {
+        for (; keys < keyCount; keys++) {
+            KeyVersion version = KeyVersion.of(keys, 1, valueBytes);
+            replicas.forEach(replica -> store(replica, version));
         }
-        runUntil(() -> inProgress == 0);
+        runUntil(() -> pendingUpdates == 0);
     }
 
     /**
@@ -87,65 +91,65 @@ final class TwoReplicas {
      *
      * @return the bytes of these versions' records
      */
-    private long differ(int count) {
+    private long diverge(int count) {
         newestVersion++;
         long bytes = 0;
         for (int i = 0; i < count; i++) {
             int key = (int) ((long) i * keys / count);
-            KeyVersion written = KeyVersion.of(key, newestVersion, valueBytes);
-            store(replicas.get(i % replicas.size()), written);
-            bytes += written.bytes();
+            KeyVersion version = KeyVersion.of(key, newestVersion, valueBytes);
+            store(replicas.get(i % replicas.size()), version);
+            bytes += version.storedBytes();
         }
-        runUntil(() -> inProgress == 0);
+        runUntil(() -> pendingUpdates == 0);
         return bytes;
     }
 
-    private void store(InMemoryNode replica, KeyVersion written) {
-        inProgress++;
+    private void store(InMemoryNode replica, KeyVersion version) {
+        pendingUpdates++;
         replica.store(
-                written,
+                version,
                 new UpdateListener() {
                     @Override
-                    public void completed(UpdateOutcome outcome) {
+                    public void onCompleted(UpdateOutcome outcome) {
                         if (!(outcome instanceof UpdateOutcome.Durable)) {
                             throw new IllegalStateException("not stored: " + outcome);
                         }
-                        inProgress--;
+                        pendingUpdates--;
                     }
                 });
-        if (inProgress >= BATCH) {
-            runUntil(() -> inProgress == 0);
+        if (pendingUpdates >= MAX_PENDING_UPDATES) {
+            runUntil(() -> pendingUpdates == 0);
         }
     }
 
     /** Makes them differ in so many keys, and counts what it takes the first to mend that. */
-    ExchangeCost round(int differing) {
-        long objectBytes = differ(differing);
-        wire.reset();
+    RepairRoundCost measureRepairRound(int differing) {
+        long differingBytes = diverge(differing);
+        transport.reset();
         int[] round = {0};
         replicas.getFirst().node().repair().startRound(number -> round[0] = number);
-        runUntil(() -> isOver(round[0]));
+        runUntil(() -> isRoundFinished(round[0]));
         lastRound = round[0];
         AntiEntropyStatus status = status();
-        return new ExchangeCost(
+        return new RepairRoundCost(
                 keys,
                 differing,
                 status.keysRepaired(),
-                wire.messages(),
-                wire.bytes(),
-                wire.bytes(RepairTraffic.TREES),
-                wire.bytes(RepairTraffic.VERSIONS),
-                wire.bytes(RepairTraffic.OBJECTS),
-                objectBytes);
+                transport.messages(),
+                transport.bytes(),
+                transport.bytes(RepairMessageKind.TREES),
+                transport.bytes(RepairMessageKind.VERSIONS),
+                transport.bytes(RepairMessageKind.OBJECTS),
+                differingBytes);
     }
 
-    private boolean isOver(int round) {
+    private boolean isRoundFinished(int round) {
         AntiEntropyStatus status = status();
         return round > lastRound && status.round() == round && !status.running();
     }
 
     private AntiEntropyStatus status() {
-        return replicas.getFirst().node().repair().antiEntropy();
+        return replicas.getFirst().node().repair().antiEntropyStatus();
     }
 
     private void runUntil(BooleanSupplier condition) {

@@ -6,7 +6,7 @@
  * <p>In reading order: {@link coterie.benchmarks.repair.TwoReplicas} runs two whole nodes in one
  * thread and in {@link coterie.storage.testkit.VirtualTime}. A {@link
  * coterie.benchmarks.repair.CountingTransport} counts their messages, and {@link
- * coterie.benchmarks.repair.ExchangeCost} is the result of one round. {@link
+ * coterie.benchmarks.repair.RepairRoundCost} is the result of one round. {@link
  * coterie.benchmarks.repair.TreeMaintenanceTrial} writes to a real shard and repeats only the tree
  * updates.
  *

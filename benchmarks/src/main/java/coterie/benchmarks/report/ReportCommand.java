@@ -54,7 +54,7 @@ public final class ReportCommand extends BenchmarkCommand {
     private List<String> only = List.of();
 
     @Option(names = "--again", description = "Repeat parts that have already been measured.")
-    private boolean isAgain;
+    private boolean ignoresExistingResults;
 
     @Option(
             names = "--dirty",
@@ -62,7 +62,7 @@ public final class ReportCommand extends BenchmarkCommand {
     private boolean isDirtyAllowed;
 
     @Option(names = "--plan", description = "Print the plan without measuring.")
-    private boolean isPlan;
+    private boolean isDryRun;
 
     @Mixin private final LauncherOption launcher = new LauncherOption();
 
@@ -71,23 +71,24 @@ public final class ReportCommand extends BenchmarkCommand {
 
     @Override
     protected int run() throws IOException, InterruptedException {
-        List<ReportEntry> all = ReportEntry.all(isShort);
-        List<ReportEntry> chosen = chosen(all);
+        List<ReportEntry> allEntries = ReportEntry.all(isShort);
+        List<ReportEntry> selected = selectEntries(allEntries);
         String commit = GitCommit.current();
-        if (commit.endsWith("-dirty") && !isDirtyAllowed && !isPlan) {
+        if (commit.endsWith("-dirty") && !isDirtyAllowed && !isDryRun) {
             throw new IllegalArgumentException(
                     "sources differ from commit %s, so the results could not be reproduced; commit them, or use"
                                     .formatted(commit.replace("-dirty", ""))
                             + " --dirty");
         }
-        ReportRunner report =
+        ReportRunner runner =
                 new ReportRunner(output, commit, this::launch, System::nanoTime, err());
-        List<ReportEntry> missing = isAgain ? chosen : report.missing(chosen);
-        report.announce(missing);
-        if (isPlan) {
+        List<ReportEntry> missing =
+                ignoresExistingResults ? selected : runner.entriesWithoutResults(selected);
+        runner.printPlan(missing);
+        if (isDryRun) {
             return 0;
         }
-        List<String> failed = report.measure(missing, all);
+        List<String> failed = runner.measure(missing, allEntries);
         if (!failed.isEmpty()) {
             return fail("failed: " + String.join(", ", failed));
         }
@@ -96,7 +97,7 @@ public final class ReportCommand extends BenchmarkCommand {
 
     /** Runs one benchmark. Its progress goes to standard error, and its tables to its files. */
     private int launch(List<String> arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(launcher.words());
+        List<String> command = new ArrayList<>(launcher.command());
         command.addAll(arguments);
         Process process =
                 new ProcessBuilder(command)
@@ -118,18 +119,18 @@ public final class ReportCommand extends BenchmarkCommand {
         }
     }
 
-    private List<ReportEntry> chosen(List<ReportEntry> all) {
+    private List<ReportEntry> selectEntries(List<ReportEntry> allEntries) {
         List<String> unknown = new ArrayList<>(only);
-        all.forEach(chapter -> unknown.remove(chapter.name()));
+        allEntries.forEach(entry -> unknown.remove(entry.name()));
         if (!unknown.isEmpty()) {
             throw new IllegalArgumentException(
                     "--only '%s' is not one of %s"
                             .formatted(
                                     unknown.getFirst(),
-                                    all.stream().map(ReportEntry::name).toList()));
+                                    allEntries.stream().map(ReportEntry::name).toList()));
         }
         return only.isEmpty()
-                ? all
-                : all.stream().filter(chapter -> only.contains(chapter.name())).toList();
+                ? allEntries
+                : allEntries.stream().filter(entry -> only.contains(entry.name())).toList();
     }
 }

@@ -9,12 +9,16 @@ import java.util.List;
  *
  * @param name the base name of its files
  * @param title the heading above its charts
- * @param question the question that it answers, as a sentence
+ * @param description the question that it answers, as a sentence
  * @param arguments the arguments of {@code ./coterie}, without the output location
- * @param estimate its expected duration, if none has been measured yet
+ * @param estimatedDuration its expected duration, if none has been measured yet
  */
 record ReportEntry(
-        String name, String title, String question, List<String> arguments, Duration estimate) {
+        String name,
+        String title,
+        String description,
+        List<String> arguments,
+        Duration estimatedDuration) {
 
     ReportEntry {
         arguments = List.copyOf(arguments);
@@ -27,51 +31,51 @@ record ReportEntry(
      */
     static List<ReportEntry> all(boolean isShort) {
         return List.of(
-                bench(
+                subcommandEntry(
                         "prices",
                         "The price list",
                         "What each choice of N, R and W costs, on a quiet cluster and on others.",
                         isShort ? 5 : 30,
                         isShort),
-                bench(
+                subcommandEntry(
                         "staleness",
                         "Stale reads",
                         "How stale reads are where W+R is not above N, beside what PBS predicts.",
                         isShort ? 3 : 15,
                         isShort),
-                bench(
+                subcommandEntry(
                         "parts",
                         "Parts",
                         "What a node's parts cost, and what they allocate.",
                         isShort ? 4 : 15,
                         isShort),
-                bench(
+                subcommandEntry(
                         "outside",
                         "The whole system from outside",
                         "What clients get over HTTP: mixes, sizes, many keys, rates up to saturation and"
                                 + " beyond, a dead node, and recovery.",
                         isShort ? 12 : 55,
                         isShort),
-                bench(
+                subcommandEntry(
                         "growth",
                         "Growth",
                         "How the cost of a request grows with keys, siblings, sizes, nodes and partitions.",
                         isShort ? 7 : 40,
                         isShort),
-                load(
+                loadTestEntry(
                         "load-reads",
                         "Reads and the bare server",
                         "What share of a bare HTTP server's reads R = 1 and R = 2 reach, at a node that holds"
                                 + " the key.",
                         isShort,
                         "--mix=C --bare --owner-only --compare r=1 r=2"),
-                load(
+                loadTestEntry(
                         "load-mixed",
                         "R and W against each other",
                         "How R and W trade against each other where half of the requests are writes.",
                         isShort,
                         "--mix=A --owner-only --compare r=2,w=2 r=1,w=1 r=1,w=3 r=3,w=1"),
-                load(
+                loadTestEntry(
                         "load-writes",
                         "Only writes",
                         "What waiting for more replicas costs a write, every one of them synced.",
@@ -80,18 +84,18 @@ record ReportEntry(
                                 + " --compare w=1 w=2 w=3"));
     }
 
-    private static ReportEntry bench(
-            String name, String title, String question, int minutes, boolean isShort) {
+    private static ReportEntry subcommandEntry(
+            String name, String title, String description, int minutes, boolean isShort) {
         List<String> arguments = new ArrayList<>(List.of("bench", name));
         if (isShort) {
             arguments.add("--short");
         }
-        return new ReportEntry(name, title, question, arguments, Duration.ofMinutes(minutes));
+        return new ReportEntry(name, title, description, arguments, Duration.ofMinutes(minutes));
     }
 
     /** A comparison of {@code ./coterie bench} itself, at a cluster of its own. */
-    private static ReportEntry load(
-            String name, String title, String question, boolean isShort, String options) {
+    private static ReportEntry loadTestEntry(
+            String name, String title, String description, boolean isShort, String options) {
         List<String> arguments = new ArrayList<>(List.of("bench", "--dev", "--name=" + name));
         arguments.addAll(
                 isShort
@@ -99,14 +103,14 @@ record ReportEntry(
                         : List.of("--keys=50000", "--seconds=8", "--warmup=8", "--runs=3"));
         arguments.addAll(List.of(options.split(" ", -1)));
         return new ReportEntry(
-                name, title, question, arguments, Duration.ofMinutes(isShort ? 1 : 4));
+                name, title, description, arguments, Duration.ofMinutes(isShort ? 1 : 4));
     }
 
     /** What follows {@code ./coterie} if its files are to be in a directory. */
     List<String> command(String output) {
         List<String> command = new ArrayList<>(arguments);
-        int last = command.indexOf("--compare"); // takes all words that follow it
-        command.add(last < 0 ? command.size() : last, "--output=" + output);
+        int compareIndex = command.indexOf("--compare"); // takes all words that follow it
+        command.add(compareIndex < 0 ? command.size() : compareIndex, "--output=" + output);
         return command;
     }
 }

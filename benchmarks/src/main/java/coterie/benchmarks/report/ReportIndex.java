@@ -17,97 +17,96 @@ final class ReportIndex {
     private static final String NAME = "README.md";
 
     private final Path directory;
-    private final List<ReportEntry> chapters;
+    private final List<ReportEntry> entries;
 
-    ReportIndex(Path directory, List<ReportEntry> chapters) {
+    ReportIndex(Path directory, List<ReportEntry> entries) {
         this.directory = directory;
-        this.chapters = List.copyOf(chapters);
+        this.entries = List.copyOf(entries);
     }
 
     /** Writes it again from what the chapters' files say. */
     void write() throws IOException {
-        Map<ReportEntry, ResultHeader> findings = new LinkedHashMap<>();
-        for (ReportEntry chapter : chapters) {
-            ResultHeader.read(directory, chapter)
-                    .ifPresent(finding -> findings.put(chapter, finding));
+        Map<ReportEntry, ResultHeader> headers = new LinkedHashMap<>();
+        for (ReportEntry entry : entries) {
+            ResultHeader.read(directory, entry).ifPresent(header -> headers.put(entry, header));
         }
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
-        beginning(findings, out);
-        table(findings, out);
-        findings.forEach((chapter, finding) -> chapter(chapter, finding, out));
+        printIntroduction(headers, out);
+        printTable(headers, out);
+        headers.forEach((entry, header) -> printSection(entry, header, out));
         out.flush();
         Files.createDirectories(directory);
         Files.writeString(directory.resolve(NAME), text.toString());
     }
 
-    private void beginning(Map<ReportEntry, ResultHeader> findings, PrintWriter out) {
-        boolean isExplained = Files.exists(directory.resolve("../benchmarks.md"));
+    private void printIntroduction(Map<ReportEntry, ResultHeader> headers, PrintWriter out) {
+        boolean hasMethodPage = Files.exists(directory.resolve("../benchmarks.md"));
         out.println("# What was measured");
         out.println();
         out.println(
                 "Written by `./coterie bench report`. %s describes the method. The page of each part has all of"
                                 .formatted(
-                                        isExplained
+                                        hasMethodPage
                                                 ? "[Benchmarks](../benchmarks.md)"
                                                 : "docs/benchmarks.md")
                         + " its figures,");
         out.println("with their spreads. Its command repeats the measurement.");
         out.println();
-        out.println("- machine: " + distinct(findings, ResultHeader::machine));
-        out.println("- commit: " + distinct(findings, ResultHeader::commit));
-        Duration took =
-                findings.values().stream()
-                        .map(ResultHeader::took)
+        out.println("- machine: " + distinct(headers, ResultHeader::machine));
+        out.println("- commit: " + distinct(headers, ResultHeader::commit));
+        Duration totalDuration =
+                headers.values().stream()
+                        .map(ResultHeader::duration)
                         .reduce(Duration.ZERO, Duration::plus);
-        out.println("- took: " + written(took) + " in all");
-        if (findings.values().stream().anyMatch(ResultHeader::isShort)) {
+        out.println("- took: " + formatDuration(totalDuration) + " in all");
+        if (headers.values().stream().anyMatch(ResultHeader::isShort)) {
             out.println("- parts measured with `--short` are rough");
         }
-        if (findings.values().stream().anyMatch(finding -> finding.commit().endsWith("-dirty"))) {
+        if (headers.values().stream().anyMatch(header -> header.commit().endsWith("-dirty"))) {
             out.println(
                     "- where the commit ends in `-dirty`, the sources were not those of any commit");
         }
     }
 
     private static String distinct(
-            Map<ReportEntry, ResultHeader> findings, Function<ResultHeader, String> fact) {
-        return findings.isEmpty()
+            Map<ReportEntry, ResultHeader> headers, Function<ResultHeader, String> field) {
+        return headers.isEmpty()
                 ? "–"
-                : findings.values().stream().map(fact).distinct().collect(Collectors.joining("; "));
+                : headers.values().stream().map(field).distinct().collect(Collectors.joining("; "));
     }
 
-    private void table(Map<ReportEntry, ResultHeader> findings, PrintWriter out) {
+    private void printTable(Map<ReportEntry, ResultHeader> headers, PrintWriter out) {
         out.println();
         out.println("| part | date | commit | took | command |");
         out.println("| --- | --- | --- | --- | --- |");
-        for (ReportEntry chapter : chapters) {
-            ResultHeader finding = findings.get(chapter);
-            if (finding == null) {
-                out.printf("| %s | not measured | | | |%n", chapter.title());
+        for (ReportEntry entry : entries) {
+            ResultHeader header = headers.get(entry);
+            if (header == null) {
+                out.printf("| %s | not measured | | | |%n", entry.title());
             } else {
                 out.printf(
                         "| [%s](%s.md) | %s | %s | %s | `%s` |%n",
-                        chapter.title(),
-                        chapter.name(),
-                        finding.date(),
-                        finding.commit(),
-                        written(finding.took()),
-                        finding.command());
+                        entry.title(),
+                        entry.name(),
+                        header.date(),
+                        header.commit(),
+                        formatDuration(header.duration()),
+                        header.command());
             }
         }
     }
 
-    private static void chapter(ReportEntry chapter, ResultHeader finding, PrintWriter out) {
-        out.printf("%n## %s%n%n", chapter.title());
+    private static void printSection(ReportEntry entry, ResultHeader header, PrintWriter out) {
+        out.printf("%n## %s%n%n", entry.title());
         out.printf(
                 "%s [Tables](%s.md), [CSV](%s.csv).%n",
-                chapter.question(), chapter.name(), chapter.name());
-        finding.charts().forEach(chart -> out.printf("%n%s%n", chart));
+                entry.description(), entry.name(), entry.name());
+        header.charts().forEach(chart -> out.printf("%n%s%n", chart));
     }
 
     /** As 1 h 2 min, 3 min 4 s, 5 s. */
-    static String written(Duration duration) {
+    static String formatDuration(Duration duration) {
         if (duration.toHours() > 0) {
             return duration.toHours() + " h " + duration.toMinutesPart() + " min";
         }

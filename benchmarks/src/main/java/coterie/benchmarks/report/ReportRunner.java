@@ -52,41 +52,43 @@ final class ReportRunner {
     }
 
     /** Those of the chapters that are not measured yet. */
-    List<ReportEntry> missing(List<ReportEntry> chapters) throws IOException {
+    List<ReportEntry> entriesWithoutResults(List<ReportEntry> entries) throws IOException {
         List<ReportEntry> missing = new ArrayList<>();
-        for (ReportEntry chapter : chapters) {
-            if (!isMeasured(chapter)) {
-                missing.add(chapter);
+        for (ReportEntry entry : entries) {
+            if (!hasReusableResults(entry)) {
+                missing.add(entry);
             }
         }
         return missing;
     }
 
-    private boolean isMeasured(ReportEntry chapter) throws IOException {
-        return !commit.endsWith("-dirty") && isWritten(chapter);
+    private boolean hasReusableResults(ReportEntry entry) throws IOException {
+        return !commit.endsWith("-dirty") && hasCurrentResults(entry);
     }
 
     /** Whether its file names this commit and its command. */
-    private boolean isWritten(ReportEntry chapter) throws IOException {
-        return ResultHeader.read(directory, chapter)
-                .filter(finding -> finding.commit().equals(commit))
-                .filter(finding -> finding.command().equals(typed(chapter)))
+    private boolean hasCurrentResults(ReportEntry entry) throws IOException {
+        return ResultHeader.read(directory, entry)
+                .filter(header -> header.commit().equals(commit))
+                .filter(header -> header.command().equals(shellCommand(entry)))
                 .isPresent();
     }
 
     /** Says what would be measured, in which order, and how long that takes. */
-    void announce(List<ReportEntry> chapters) throws IOException {
+    void printPlan(List<ReportEntry> entries) throws IOException {
         progress.printf(
                 Locale.ROOT,
                 "%d parts at commit %s, about %s in all, into %s%n",
-                chapters.size(),
+                entries.size(),
                 commit,
-                ReportIndex.written(estimate(chapters)),
+                ReportIndex.formatDuration(estimateDuration(entries)),
                 directory);
-        for (ReportEntry chapter : chapters) {
+        for (ReportEntry entry : entries) {
             progress.printf(
                     "  %-12s about %-9s %s%n",
-                    chapter.name(), ReportIndex.written(estimate(chapter)), typed(chapter));
+                    entry.name(),
+                    ReportIndex.formatDuration(estimateDuration(entry)),
+                    shellCommand(entry));
         }
         progress.flush();
     }
@@ -94,66 +96,67 @@ final class ReportRunner {
     /**
      * Measures them and writes the page of contents after each.
      *
-     * @param all of the page
+     * @param allEntries of the page
      * @return the names of those that failed
      */
-    List<String> measure(List<ReportEntry> chapters, List<ReportEntry> all)
+    List<String> measure(List<ReportEntry> entries, List<ReportEntry> allEntries)
             throws IOException, InterruptedException {
-        ReportIndex contents = new ReportIndex(directory, all);
-        contents.write();
+        ReportIndex index = new ReportIndex(directory, allEntries);
+        index.write();
         List<String> failed = new ArrayList<>();
-        for (int i = 0; i < chapters.size(); i++) {
-            ReportEntry chapter = chapters.get(i);
+        for (int i = 0; i < entries.size(); i++) {
+            ReportEntry entry = entries.get(i);
             progress.printf(
                     Locale.ROOT,
                     "%n%d of %d: %s, about %s%n",
                     i + 1,
-                    chapters.size(),
-                    chapter.name(),
-                    ReportIndex.written(estimate(chapter)));
+                    entries.size(),
+                    entry.name(),
+                    ReportIndex.formatDuration(estimateDuration(entry)));
             progress.flush();
             long start = nanoTime.getAsLong();
-            int status = launcher.run(chapter.command(directory.toString()));
-            Duration took = Duration.ofNanos(nanoTime.getAsLong() - start);
+            int status = launcher.run(entry.command(directory.toString()));
+            Duration elapsed = Duration.ofNanos(nanoTime.getAsLong() - start);
             // It may have written nothing, or the sources may have moved on meanwhile.
-            boolean isDone = status == 0 && isWritten(chapter);
-            if (!isDone) {
-                failed.add(chapter.name());
+            boolean succeeded = status == 0 && hasCurrentResults(entry);
+            if (!succeeded) {
+                failed.add(entry.name());
             }
-            contents.write();
+            index.write();
             progress.printf(
                     "%s %s after %s, about %s left%n",
-                    chapter.name(),
-                    isDone
+                    entry.name(),
+                    succeeded
                             ? "done"
                             : status == 0
                                     ? "FAILED (nothing of this commit)"
                                     : "FAILED (exit status " + status + ")",
-                    ReportIndex.written(took),
-                    ReportIndex.written(estimate(chapters.subList(i + 1, chapters.size()))));
+                    ReportIndex.formatDuration(elapsed),
+                    ReportIndex.formatDuration(
+                            estimateDuration(entries.subList(i + 1, entries.size()))));
             progress.flush();
         }
         return failed;
     }
 
-    private Duration estimate(List<ReportEntry> chapters) throws IOException {
+    private Duration estimateDuration(List<ReportEntry> entries) throws IOException {
         Duration sum = Duration.ZERO;
-        for (ReportEntry chapter : chapters) {
-            sum = sum.plus(estimate(chapter));
+        for (ReportEntry entry : entries) {
+            sum = sum.plus(estimateDuration(entry));
         }
         return sum;
     }
 
     /** What the same command took the last time, if that is known. */
-    private Duration estimate(ReportEntry chapter) throws IOException {
-        return ResultHeader.read(directory, chapter)
-                .filter(finding -> finding.command().equals(typed(chapter)))
-                .map(ResultHeader::took)
-                .filter(took -> !took.isZero())
-                .orElse(chapter.estimate());
+    private Duration estimateDuration(ReportEntry entry) throws IOException {
+        return ResultHeader.read(directory, entry)
+                .filter(header -> header.command().equals(shellCommand(entry)))
+                .map(ResultHeader::duration)
+                .filter(elapsed -> !elapsed.isZero())
+                .orElse(entry.estimatedDuration());
     }
 
-    private String typed(ReportEntry chapter) {
-        return TableOptions.typed(chapter.command(directory.toString()));
+    private String shellCommand(ReportEntry entry) {
+        return TableOptions.shellCommand(entry.command(directory.toString()));
     }
 }

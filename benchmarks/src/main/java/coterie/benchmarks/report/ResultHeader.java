@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * @param commit the commit of the sources
  * @param date when it finished
  * @param machine the machine that it ran on
- * @param took its duration; zero if the file does not say
+ * @param duration its duration; zero if the file does not say
  * @param charts the Markdown lines that embed its charts
  */
 record ResultHeader(
@@ -26,9 +26,9 @@ record ResultHeader(
         String commit,
         String date,
         String machine,
-        Duration took,
+        Duration duration,
         List<String> charts) {
-    private static final Pattern FACT =
+    private static final Pattern FIELD =
             Pattern.compile("- (command|commit|date|machine|took): (.*)");
     private static final Pattern CHART = Pattern.compile("!\\[[^]]*]\\([^)/]+\\.svg\\)");
 
@@ -39,21 +39,21 @@ record ResultHeader(
     /**
      * Reads a chapter's file; empty where there is none, or none that names its commit and command.
      */
-    static Optional<ResultHeader> read(Path directory, ReportEntry chapter) throws IOException {
-        Path file = directory.resolve(chapter.name() + ".md");
+    static Optional<ResultHeader> read(Path directory, ReportEntry entry) throws IOException {
+        Path file = directory.resolve(entry.name() + ".md");
         if (!Files.exists(file)) {
             return Optional.empty();
         }
         List<String> lines = Files.readAllLines(file);
-        Map<String, String> facts = new HashMap<>();
+        Map<String, String> fields = new HashMap<>();
         for (String line : lines) {
-            Matcher matcher = FACT.matcher(line);
+            Matcher matcher = FIELD.matcher(line);
             if (matcher.matches()) {
-                facts.putIfAbsent(matcher.group(1), matcher.group(2));
+                fields.putIfAbsent(matcher.group(1), matcher.group(2));
             }
         }
-        String command = facts.get("command");
-        String commit = facts.get("commit");
+        String command = fields.get("command");
+        String commit = fields.get("commit");
         if (command == null || commit == null) {
             return Optional.empty();
         }
@@ -61,17 +61,17 @@ record ResultHeader(
                 new ResultHeader(
                         command,
                         commit,
-                        facts.getOrDefault("date", "unknown"),
+                        fields.getOrDefault("date", "unknown"),
                         // What the load was in the end is of this benchmark, not of the machine.
-                        facts.getOrDefault("machine", "unknown")
+                        fields.getOrDefault("machine", "unknown")
                                 .replaceFirst(", load average.*", ""),
-                        seconds(facts.getOrDefault("took", "")),
+                        parseDuration(fields.getOrDefault("took", "")),
                         lines.stream().filter(line -> CHART.matcher(line).matches()).toList()));
     }
 
-    private static Duration seconds(String took) {
-        return took.matches("\\d{1,9} s")
-                ? Duration.ofSeconds(Long.parseLong(took.substring(0, took.length() - 2)))
+    private static Duration parseDuration(String text) {
+        return text.matches("\\d{1,9} s")
+                ? Duration.ofSeconds(Long.parseLong(text.substring(0, text.length() - 2)))
                 : Duration.ZERO;
     }
 

@@ -20,35 +20,35 @@ public final class GitCommit {
      * since (which holds what benchmarks wrote); {@code unknown} outside of git.
      */
     public static String current() throws InterruptedException {
-        Path place =
+        Path codeLocation =
                 Path.of(
                         GitCommit.class
                                 .getProtectionDomain()
                                 .getCodeSource()
                                 .getLocation()
                                 .getPath());
-        Path dir = place.getParent();
+        Path dir = codeLocation.getParent();
         return dir == null ? UNKNOWN : at(dir);
     }
 
     /** That of the work tree which the directory is in. */
     static String at(Path dir) throws InterruptedException {
         try {
-            Told id = git(dir, "rev-parse", "--short=12", "HEAD");
+            GitResult id = git(dir, "rev-parse", "--short=12", "HEAD");
             if (id.status() != 0) {
                 return UNKNOWN;
             }
-            Told changed =
+            GitResult diff =
                     git(dir, "diff", "--quiet", "HEAD", "--", ":(top)", ":(top,exclude)docs");
-            return changed.status() == 0 ? id.text() : id.text() + "-dirty";
+            return diff.status() == 0 ? id.text() : id.text() + "-dirty";
         } catch (IOException noGit) {
             return UNKNOWN;
         }
     }
 
-    private record Told(int status, String text) {}
+    private record GitResult(int status, String text) {}
 
-    private static Told git(Path dir, String... arguments)
+    private static GitResult git(Path dir, String... arguments)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("git"));
         command.addAll(List.of(arguments));
@@ -64,6 +64,6 @@ public final class GitCommit {
             git.destroyForcibly();
             throw new IOException("git does not answer");
         }
-        return new Told(git.exitValue(), text);
+        return new GitResult(git.exitValue(), text);
     }
 }

@@ -64,89 +64,99 @@ public final class ProtocolCommand implements Subcommand {
     private List<Path> outputs = List.of();
 
     @Option(names = "--list", description = "List all protocols and their scenarios.")
-    private boolean lists;
+    private boolean isListing;
 
     /** Made by the command line. */
     public ProtocolCommand() {}
 
     @Override
     public Integer call() {
-        CommandLine line = Objects.requireNonNull(spec).commandLine();
-        Map<String, Map<String, ProtocolDemo>> all = scripts();
-        if (lists) {
+        CommandLine commandLine = Objects.requireNonNull(spec).commandLine();
+        Map<String, Map<String, ProtocolDemo>> demosByProtocol = demos();
+        if (isListing) {
             if (name != null) {
-                all = Map.of(name, pick(line, "protocol", name, all));
+                demosByProtocol =
+                        Map.of(name, pick(commandLine, "protocol", name, demosByProtocol));
             }
-            all.forEach((protocol, scenarios) ->
-                    line.getOut().println(protocol + ": " + String.join(", ", scenarios.keySet())));
+            demosByProtocol.forEach((protocol, scenarios) ->
+                    commandLine
+                            .getOut()
+                            .println(protocol + ": " + String.join(", ", scenarios.keySet())));
         } else {
-            Map<String, ProtocolDemo> scenarios = pick(line, "protocol", name, all);
-            ProtocolDemo script =
+            Map<String, ProtocolDemo> scenarios =
+                    pick(commandLine, "protocol", name, demosByProtocol);
+            ProtocolDemo demo =
                     scenario == null
                             ? scenarios.values().iterator().next()
-                            : pick(line, "scenario", scenario, scenarios);
+                            : pick(commandLine, "scenario", scenario, scenarios);
             SequenceChart chart =
-                    new SequenceChart(script.run().apply(seed == null ? script.seed() : seed));
+                    new SequenceChart(demo.run().apply(seed == null ? demo.seed() : seed));
             outputs.stream()
-                    .filter(file -> !file.equals(StandardStream.NAME))
-                    .forEach(file -> write(line, chart, file));
-            line.getOut().print(outputs.contains(StandardStream.NAME) ? json(chart) : chart.text());
+                    .filter(file -> !file.equals(StandardStream.DASH))
+                    .forEach(file -> write(commandLine, chart, file));
+            commandLine
+                    .getOut()
+                    .print(outputs.contains(StandardStream.DASH) ? json(chart) : chart.text());
         }
-        line.getOut().flush();
+        commandLine.getOut().flush();
         return 0;
     }
 
     private static <T> T pick(
-            CommandLine line, String what, @Nullable String given, Map<String, T> known) {
-        T found = known.get(given);
-        if (found == null) {
+            CommandLine commandLine,
+            String kind,
+            @Nullable String requested,
+            Map<String, T> choices) {
+        T choice = choices.get(requested);
+        if (choice == null) {
             throw new ParameterException(
-                    line,
+                    commandLine,
                     "the "
-                            + what
+                            + kind
                             + " is "
-                            + (given == null ? "missing" : "'" + given + "'")
+                            + (requested == null ? "missing" : "'" + requested + "'")
                             + ", but must be one of "
-                            + String.join(", ", known.keySet()));
+                            + String.join(", ", choices.keySet()));
         }
-        return found;
+        return choice;
     }
 
-    private static void write(CommandLine line, SequenceChart chart, Path file) {
-        String lower = file.toString().toLowerCase(Locale.ROOT);
-        if (!lower.endsWith(".svg") && !lower.endsWith(".json")) {
+    private static void write(CommandLine commandLine, SequenceChart chart, Path file) {
+        String lowerCaseName = file.toString().toLowerCase(Locale.ROOT);
+        if (!lowerCaseName.endsWith(".svg") && !lowerCaseName.endsWith(".json")) {
             throw new ParameterException(
-                    line, "--output is '" + file + "', but must end in .svg or .json");
+                    commandLine, "--output is '" + file + "', but must end in .svg or .json");
         }
         try {
-            Files.writeString(file, lower.endsWith(".svg") ? chart.svg() : json(chart));
+            Files.writeString(file, lowerCaseName.endsWith(".svg") ? chart.svg() : json(chart));
         } catch (IOException e) {
             throw new ParameterException(
-                    line, "cannot write " + file + ": " + FileProblem.reason(e), e);
+                    commandLine, "cannot write " + file + ": " + FileProblem.reason(e), e);
         }
     }
 
     private static String json(SequenceChart chart) {
-        return new ObjectMapper().valueToTree(chart.play()).toPrettyString() + "\n";
+        return new ObjectMapper().valueToTree(chart.trace()).toPrettyString() + "\n";
     }
 
     /** By protocol and scenario. */
-    static Map<String, Map<String, ProtocolDemo>> scripts() {
-        List<ProtocolDemo> scripts = new ArrayList<>(ProtocolDemo.all());
+    static Map<String, Map<String, ProtocolDemo>> demos() {
+        List<ProtocolDemo> demos = new ArrayList<>(ProtocolDemo.all());
         for (CommitDemo.Protocol protocol : CommitDemo.Protocol.values()) {
-            for (CommitDemo.CoordinatorFailure trouble : CommitDemo.CoordinatorFailure.values()) {
-                scripts.add(
+            for (CommitDemo.CoordinatorFailure failure : CommitDemo.CoordinatorFailure.values()) {
+                demos.add(
                         new ProtocolDemo(
                                 protocol.toString(),
-                                trouble.toString(),
+                                failure.toString(),
                                 1,
-                                _ -> CommitDemo.play(protocol, trouble)));
+                                _ -> CommitDemo.trace(protocol, failure)));
             }
         }
-        Map<String, Map<String, ProtocolDemo>> all = new LinkedHashMap<>();
-        scripts.forEach(script ->
-                all.computeIfAbsent(script.protocol(), _ -> new LinkedHashMap<>())
-                        .put(script.scenario(), script));
-        return all;
+        Map<String, Map<String, ProtocolDemo>> demosByProtocol = new LinkedHashMap<>();
+        demos.forEach(demo ->
+                demosByProtocol
+                        .computeIfAbsent(demo.protocol(), _ -> new LinkedHashMap<>())
+                        .put(demo.scenario(), demo));
+        return demosByProtocol;
     }
 }

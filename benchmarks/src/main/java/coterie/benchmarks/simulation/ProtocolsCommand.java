@@ -36,12 +36,12 @@ import picocli.CommandLine.Spec;
         },
         footer = "coterie bench protocols")
 public final class ProtocolsCommand implements Callable<Integer> {
-    private static final String BEGIN =
+    private static final String BEGIN_MARKER =
             "<!-- ./coterie bench protocols --into writes from here -->\n";
-    private static final String END = "<!-- to here -->\n";
-    private static final int DEATHS = 200;
-    private static final int AT_ONCE = 16;
-    private static final int EPIDEMICS = 20;
+    private static final String END_MARKER = "<!-- to here -->\n";
+    private static final int LEADER_FAILURES = 200;
+    private static final int CONCURRENT_PROPOSALS = 16;
+    private static final int GOSSIP_RUNS = 20;
 
     @Spec private @Nullable CommandSpec spec;
 
@@ -59,41 +59,46 @@ public final class ProtocolsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        CommandLine line = Objects.requireNonNull(spec).commandLine();
+        CommandLine commandLine = Objects.requireNonNull(spec).commandLine();
         try {
-            boolean isFilter = StandardStream.NAME.equals(page);
+            boolean usesStandardStreams = StandardStream.DASH.equals(page);
             String text = read(page);
-            int begin = text.indexOf(BEGIN);
-            int end = text.indexOf(END);
+            int begin = text.indexOf(BEGIN_MARKER);
+            int end = text.indexOf(END_MARKER);
             if (begin < 0 || end < begin) {
                 throw new ParameterException(
-                        line,
-                        (isFilter ? "standard input" : page)
+                        commandLine,
+                        (usesStandardStreams ? "standard input" : page)
                                 + " lacks the lines "
-                                + BEGIN.strip()
+                                + BEGIN_MARKER.strip()
                                 + " and "
-                                + END.strip());
+                                + END_MARKER.strip());
             }
-            String tables = logs() + "\n" + gossip();
-            String renewed =
-                    text.substring(0, begin) + BEGIN + "\n" + tables + "\n" + text.substring(end);
-            line.getOut().print(isFilter ? renewed : tables);
-            line.getOut().flush();
-            if (page != null && !isFilter) {
-                Files.writeString(page, renewed);
+            String tables = consensusTable() + "\n" + gossipTable();
+            String updatedPage =
+                    text.substring(0, begin)
+                            + BEGIN_MARKER
+                            + "\n"
+                            + tables
+                            + "\n"
+                            + text.substring(end);
+            commandLine.getOut().print(usesStandardStreams ? updatedPage : tables);
+            commandLine.getOut().flush();
+            if (page != null && !usesStandardStreams) {
+                Files.writeString(page, updatedPage);
             }
             return 0;
         } catch (IOException e) {
             throw new ParameterException(
-                    line, "cannot use " + page + ": " + FileProblem.reason(e), e);
+                    commandLine, "cannot use " + page + ": " + FileProblem.reason(e), e);
         }
     }
 
     private static String read(@Nullable Path page) throws IOException {
         if (page == null) {
-            return BEGIN + END;
+            return BEGIN_MARKER + END_MARKER;
         }
-        return page.equals(StandardStream.NAME)
+        return page.equals(StandardStream.DASH)
                 ? StandardCharsets.UTF_8
                         .newDecoder()
                         .decode(ByteBuffer.wrap(System.in.readAllBytes()))
@@ -101,7 +106,7 @@ public final class ProtocolsCommand implements Callable<Integer> {
                 : Files.readString(page);
     }
 
-    private static String logs() {
+    private static String consensusTable() {
         StringBuilder table =
                 new StringBuilder(
                         String.format(
@@ -120,11 +125,11 @@ public final class ProtocolsCommand implements Callable<Integer> {
                                 LogCosts.COMMAND_BYTES,
                                 LogCosts.MESSAGE_MILLIS,
                                 LogCosts.SYNC_MILLIS,
-                                DEATHS,
-                                AT_ONCE));
+                                LEADER_FAILURES,
+                                CONCURRENT_PROPOSALS));
         for (int voters : new int[] {3, 5}) {
             for (LogProtocol protocol : LogProtocol.values()) {
-                LongFunction<LogCosts> usual =
+                LongFunction<LogCosts> costsForSeed =
                         seed ->
                                 new LogCosts(
                                         protocol,
@@ -132,37 +137,41 @@ public final class ProtocolsCommand implements Callable<Integer> {
                                         LogCosts.MESSAGE_MILLIS,
                                         LogCosts.SYNC_MILLIS,
                                         seed);
-                LogCosts.Cost one = usual.apply(1).ofDecision(1);
-                double[] outages =
-                        LongStream.rangeClosed(1, DEATHS)
-                                .mapToDouble(seed -> usual.apply(seed).millisWithoutLeader())
+                LogCosts.Cost decisionCost = costsForSeed.apply(1).costPerDecision(1);
+                double[] failoverMillis =
+                        LongStream.rangeClosed(1, LEADER_FAILURES)
+                                .mapToDouble(seed -> costsForSeed.apply(seed).failoverMillis())
                                 .sorted()
                                 .toArray();
                 // Where only messages take time, or only syncs, the latency counts them.
                 double roundTrips =
-                        new LogCosts(protocol, voters, 1, 0, 1).ofDecision(1).millis() / 2;
-                double syncsInARow = new LogCosts(protocol, voters, 0, 1, 1).ofDecision(1).millis();
+                        new LogCosts(protocol, voters, 1, 0, 1).costPerDecision(1).millis() / 2;
+                double syncsInARow =
+                        new LogCosts(protocol, voters, 0, 1, 1).costPerDecision(1).millis();
                 table.append(
                         String.format(
                                 Locale.ROOT,
                                 "| %s | %d | %.1f | %,.0f | %.1f | %.0f, %.0f | %.1f | %.1f | %,.0f, %,.0f |\n",
                                 protocol,
                                 voters,
-                                one.messages(),
-                                one.bytes(),
-                                one.syncs(),
+                                decisionCost.messages(),
+                                decisionCost.bytes(),
+                                decisionCost.syncs(),
                                 roundTrips,
                                 syncsInARow,
-                                one.millis(),
-                                usual.apply(1).ofDecision(AT_ONCE).millis(),
-                                outages[DEATHS / 2],
-                                outages[DEATHS - 1]));
+                                decisionCost.millis(),
+                                costsForSeed
+                                        .apply(1)
+                                        .costPerDecision(CONCURRENT_PROPOSALS)
+                                        .millis(),
+                                failoverMillis[LEADER_FAILURES / 2],
+                                failoverMillis[LEADER_FAILURES - 1]));
             }
         }
         return table.toString();
     }
 
-    private static String gossip() {
+    private static String gossipTable() {
         StringBuilder table =
                 new StringBuilder(
                         String.format(
@@ -175,18 +184,22 @@ public final class ProtocolsCommand implements Callable<Integer> {
                                 | gossip | loss | 10 nodes | 100 nodes | 1,000 nodes |
                                 | --- | --- | --- | --- | --- |
                                 """,
-                                EPIDEMICS));
+                                GOSSIP_RUNS));
         for (Epidemic.Kind kind : Epidemic.Kind.values()) {
-            for (Epidemic.Way way : Epidemic.Way.values()) {
+            for (Epidemic.Direction direction : Epidemic.Direction.values()) {
                 for (int percent : new int[] {0, 20}) {
-                    table.append("| " + Epidemic.name(kind, way) + " | " + percent + " % |");
+                    table.append("| " + Epidemic.name(kind, direction) + " | " + percent + " % |");
                     for (int nodes : new int[] {10, 100, 1_000}) {
                         table.append(
                                 cell(
                                         nodes,
                                         seed ->
                                                 new Epidemic(
-                                                        kind, way, nodes, percent / 100.0, seed)));
+                                                        kind,
+                                                        direction,
+                                                        nodes,
+                                                        percent / 100.0,
+                                                        seed)));
                     }
                     table.append('\n');
                 }
@@ -198,21 +211,21 @@ public final class ProtocolsCommand implements Callable<Integer> {
     private static String cell(int nodes, LongFunction<Epidemic> epidemic) {
         double rounds = 0;
         double messages = 0;
-        double ignorant = 0;
-        for (long seed = 1; seed <= EPIDEMICS; seed++) {
+        double uninformed = 0;
+        for (long seed = 1; seed <= GOSSIP_RUNS; seed++) {
             Epidemic.Outcome outcome = epidemic.apply(seed).run();
             rounds += outcome.rounds();
             messages += outcome.messages();
-            ignorant += outcome.ignorant();
+            uninformed += outcome.uninformedNodes();
         }
         return String.format(
                 Locale.ROOT,
                 " %.1f, %.1f%s |",
-                rounds / EPIDEMICS,
-                messages / EPIDEMICS / nodes,
-                ignorant == 0
+                rounds / GOSSIP_RUNS,
+                messages / GOSSIP_RUNS / nodes,
+                uninformed == 0
                         ? ""
                         : String.format(
-                                Locale.ROOT, " (%.2f %%)", 100 * ignorant / EPIDEMICS / nodes));
+                                Locale.ROOT, " (%.2f %%)", 100 * uninformed / GOSSIP_RUNS / nodes));
     }
 }

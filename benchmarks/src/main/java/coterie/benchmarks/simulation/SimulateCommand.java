@@ -93,7 +93,7 @@ public final class SimulateCommand implements Subcommand {
             paramLabel = "COUNT",
             defaultValue = "100",
             description = "Print a progress line after this many seeds. Default: ${DEFAULT-VALUE}.")
-    private int every = 100;
+    private int progressInterval = 100;
 
     @Option(
             names = "--protocol",
@@ -108,7 +108,7 @@ public final class SimulateCommand implements Subcommand {
             paramLabel = "NAME",
             description =
                     "What happens after the votes: ${COMPLETION-CANDIDATES}. Default: healthy.")
-    private CommitDemo.@Nullable CoordinatorFailure trouble;
+    private CommitDemo.@Nullable CoordinatorFailure coordinatorFailure;
 
     /** Made by the command line. */
     public SimulateCommand() {}
@@ -117,17 +117,21 @@ public final class SimulateCommand implements Subcommand {
     public Integer call() throws InterruptedException {
         CommandSpec command = Objects.requireNonNull(spec);
         if (protocol != null) {
-            return play(command.commandLine(), protocol);
+            return printCommitDemo(command.commandLine(), protocol);
         }
         Seeds range = seeds;
-        if (range == null || trouble != null) {
+        if (range == null || coordinatorFailure != null) {
             throw new ParameterException(
                     command.commandLine(),
-                    trouble == null
+                    coordinatorFailure == null
                             ? "Missing required option: '--seeds=A..B'"
                             : "--scenario needs --protocol");
         }
-        if (shards < 0 || shards > MAX_SHARDS || nodes < 0 || nodes > MAX_NODES || every < 1) {
+        if (shards < 0
+                || shards > MAX_SHARDS
+                || nodes < 0
+                || nodes > MAX_NODES
+                || progressInterval < 1) {
             throw new ParameterException(
                     command.commandLine(),
                     String.format(
@@ -141,56 +145,59 @@ public final class SimulateCommand implements Subcommand {
         }
         PrintWriter out = command.commandLine().getOut();
         long events = 0;
-        int broken = 0;
+        int failedSeeds = 0;
         for (long seed = range.first(); seed <= range.last(); seed++) {
             Simulation.Result result = run(seed, out);
-            events += result.events();
+            events += result.tracedEventCount();
             if (!result.violations().isEmpty()) {
-                broken++;
+                failedSeeds++;
                 report(result, out);
             }
-            long done = seed - range.first() + 1;
-            if (done % every == 0 || seed == range.last()) {
+            long completedSeeds = seed - range.first() + 1;
+            if (completedSeeds % progressInterval == 0 || seed == range.last()) {
                 out.printf(
                         Locale.ROOT,
                         "%,d of %,d seeds, %,d events, %d broken%n",
-                        done,
+                        completedSeeds,
                         range.count(),
                         events,
-                        broken);
+                        failedSeeds);
                 out.flush();
             }
         }
-        return broken == 0 ? 0 : 1;
+        return failedSeeds == 0 ? 0 : 1;
     }
 
     /** That a classic breaks the rule is what was asked for, so the status is 0 all the same. */
-    private int play(CommandLine line, CommitDemo.Protocol chosen) {
-        for (OptionSpec option : line.getParseResult().matchedOptions()) {
+    private int printCommitDemo(CommandLine commandLine, CommitDemo.Protocol commitProtocol) {
+        for (OptionSpec option : commandLine.getParseResult().matchedOptions()) {
             if (!List.of("--protocol", "--scenario").contains(option.longestName())) {
                 throw new ParameterException(
-                        line, option.longestName() + " does not go with --protocol");
+                        commandLine, option.longestName() + " does not go with --protocol");
             }
         }
         CommitDemo.transcript(
-                        chosen, trouble == null ? CommitDemo.CoordinatorFailure.HEALTHY : trouble)
-                .forEach(line.getOut()::println);
-        line.getOut().flush();
+                        commitProtocol,
+                        coordinatorFailure == null
+                                ? CommitDemo.CoordinatorFailure.HEALTHY
+                                : coordinatorFailure)
+                .forEach(commandLine.getOut()::println);
+        commandLine.getOut().flush();
         return 0;
     }
 
     private Simulation.Result run(long seed, PrintWriter out) {
         Scenario scenario =
                 changes > 0
-                        ? Scenario.ofChanges(seed, changes, fault, log)
+                        ? Scenario.withRingChanges(seed, changes, fault, log)
                         : Scenario.of(seed, nodes, shards, fault);
         if (!trace) {
             return Simulation.run(scenario);
         }
         return Simulation.run(
                 scenario,
-                (nanos, what, details) ->
-                        out.printf(Locale.ROOT, "%.6f %s %s%n", nanos / 1e9, what, details));
+                (nanos, event, details) ->
+                        out.printf(Locale.ROOT, "%.6f %s %s%n", nanos / 1e9, event, details));
     }
 
     private void report(Simulation.Result result, PrintWriter out) throws InterruptedException {
@@ -200,7 +207,7 @@ public final class SimulateCommand implements Subcommand {
                 "seed %d at commit %s broke %d rules:%n",
                 seed,
                 GitCommit.current(),
-                result.rulesBroken());
+                result.violatedRuleCount());
         for (Violation violation : result.violations()) {
             out.println("  " + violation);
         }
@@ -208,13 +215,13 @@ public final class SimulateCommand implements Subcommand {
                 Locale.ROOT,
                 "  trace %016x, %,d events%n  run it again: %s%n",
                 result.traceHash(),
-                result.events(),
-                replay(seed));
+                result.tracedEventCount(),
+                replayCommand(seed));
         out.flush();
     }
 
     /** The command that makes the same run again. */
-    private String replay(long seed) {
+    private String replayCommand(long seed) {
         return String.format(Locale.ROOT, "./coterie simulate --seeds %d..%d", seed, seed)
                 + (shards > 0 ? " --shards " + shards : "")
                 + (nodes > 0 ? " --nodes " + nodes : "")

@@ -22,7 +22,7 @@ class ChartTest {
 
     private static final Point GAP = new Point(3, Double.NaN);
 
-    private static LineChart lines(List<Series> series) {
+    private static LineChart lineChart(List<Series> series) {
         return new LineChart(
                 "p99 at <each> rate & more",
                 Axis.linear("requests a second"),
@@ -32,9 +32,9 @@ class ChartTest {
     }
 
     @Test
-    void aChartIsAWholeDocumentWhateverItsTextsHold() throws Exception {
+    void svgIsWellFormedWhenTextHasXmlSpecialCharacters() throws Exception {
         Chart chart =
-                lines(List.of(new Series("a & b", List.of(new Point(1, 1), new Point(2, 9)))));
+                lineChart(List.of(new Series("a & b", List.of(new Point(1, 1), new Point(2, 9)))));
 
         Document document = document(chart);
 
@@ -43,8 +43,8 @@ class ChartTest {
     }
 
     @Test
-    void aFileHoldsTheChartAndItsDirectoryIsMade() throws Exception {
-        Chart chart = lines(List.of());
+    void writeCreatesDirectoryAndReplacesFile() throws Exception {
+        Chart chart = lineChart(List.of());
         Path file = directory.resolve("deep/chart.svg");
 
         chart.write(file);
@@ -54,33 +54,34 @@ class ChartTest {
     }
 
     @Test
-    void theSameFiguresMakeTheSameChartWhereverTheReaderLives() {
+    void svgDoesNotDependOnDefaultLocale() {
         Chart chart =
-                lines(List.of(new Series("p99", List.of(new Point(1.5, 1), new Point(2, 9.5)))));
+                lineChart(
+                        List.of(new Series("p99", List.of(new Point(1.5, 1), new Point(2, 9.5)))));
         String svg = chart.svg();
-        Locale usual = Locale.getDefault();
+        Locale originalLocale = Locale.getDefault();
         try {
             Locale.setDefault(Locale.GERMANY);
             assertThat(chart.svg()).isEqualTo(svg);
         } finally {
-            Locale.setDefault(usual);
+            Locale.setDefault(originalLocale);
         }
     }
 
     @Test
-    void whatWasNotMeasuredBreaksTheLine() throws Exception {
+    void missingValueLeavesGapInLine() throws Exception {
         List<Point> points =
                 List.of(new Point(1, 1), new Point(2, 2), GAP, new Point(4, 1), new Point(5, 2));
 
-        assertThat(count(lines(List.of(new Series("p99", points))), "polyline")).isEqualTo(2);
+        assertThat(count(lineChart(List.of(new Series("p99", points))), "polyline")).isEqualTo(2);
     }
 
     @Test
-    void aDashedLineHasTheColourOfTheOneBefore() {
+    void dashedLineHasColourOfPrecedingLine() {
         List<Point> points = List.of(new Point(1, 1), new Point(2, 2));
 
         String svg =
-                lines(
+                lineChart(
                                 List.of(
                                         new Series("measured", points),
                                         new Series("predicted", points, true),
@@ -95,24 +96,24 @@ class ChartTest {
     }
 
     @Test
-    void aSpreadHasAWhisker() {
+    void valueWithSpreadHasErrorBar() {
         Series series = new Series("p99", List.of(new Point(1, new MeasuredValue(5, 4, 7))));
 
-        assertThat(lines(List.of(series)).svg()).contains("class=\"whisker\"");
+        assertThat(lineChart(List.of(series)).svg()).contains("class=\"whisker\"");
     }
 
     @Test
-    void aChartHasAsManyLinesAsItHasColoursAndNoMore() {
-        assertThat(lines(series(LineChart.MAX_SOLID)).svg()).contains("line c7");
-        assertThatThrownBy(() -> lines(series(LineChart.MAX_SOLID + 1)))
+    void lineChartRejectsMoreLinesThanColours() {
+        assertThat(lineChart(series(LineChart.MAX_SOLID_LINES)).svg()).contains("line c7");
+        assertThatThrownBy(() -> lineChart(series(LineChart.MAX_SOLID_LINES + 1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("at most 8");
     }
 
     @Test
-    void aBarIsAsLongAsItsValueSays() throws Exception {
+    void barHeightIsProportionalToValue() throws Exception {
         BarChart chart =
-                bars(
+                barChart(
                         List.of(
                                 new BarSeries(
                                         "reads",
@@ -136,26 +137,26 @@ class ChartTest {
     }
 
     @Test
-    void aBarThatWasNotMeasuredIsADash() {
+    void missingBarIsDrawnAsDash() {
         BarSeries reads =
                 new BarSeries("reads", List.of(MeasuredValue.of(Double.NaN), MeasuredValue.of(50)));
 
-        assertThat(bars(List.of(reads)).svg()).contains(">–</text>");
+        assertThat(barChart(List.of(reads)).svg()).contains(">–</text>");
     }
 
     @Test
-    void eachGroupHasItsBarAndThereAreOnlySoManyColours() {
+    void barChartRejectsIncompleteSeriesAndMoreSeriesThanColours() {
         BarSeries full = new BarSeries("reads", List.of(MeasuredValue.of(1), MeasuredValue.of(2)));
         BarSeries tooFew = new BarSeries("writes", List.of(MeasuredValue.of(1)));
 
-        assertThat(bars(Collections.nCopies(BarChart.MAX_BARS, full)).svg()).contains("c7");
-        assertThatThrownBy(() -> bars(List.of(tooFew)))
+        assertThat(barChart(Collections.nCopies(BarChart.MAX_BARS, full)).svg()).contains("c7");
+        assertThatThrownBy(() -> barChart(List.of(tooFew)))
                 .hasMessageContaining("'writes' for 2 groups");
-        assertThatThrownBy(() -> bars(Collections.nCopies(BarChart.MAX_BARS + 1, full)))
+        assertThatThrownBy(() -> barChart(Collections.nCopies(BarChart.MAX_BARS + 1, full)))
                 .hasMessageContaining("at most 8");
     }
 
-    private static BarChart bars(List<BarSeries> bars) {
+    private static BarChart barChart(List<BarSeries> bars) {
         return new BarChart(
                 "throughput",
                 "operations a second",

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.load.ClassPathLauncher;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.load.QuickLauncher;
 import coterie.benchmarks.load.RateProfile;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
@@ -35,71 +35,81 @@ import org.junit.jupiter.api.Test;
 class OverloadMemoryTest {
     private static final int KEYS = 5_000;
     private static final int SAMPLES = 8;
-    private static final Duration BETWEEN_SAMPLES = Duration.ofSeconds(6);
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(6);
 
     @Test
     void memoryStaysFlatAndRequestsAreStillServed() throws Exception {
-        Testbed ground =
+        Testbed testbed =
                 new Testbed(
-                        QuickLauncher.words(),
+                        ClassPathLauncher.command(),
                         ExperimentSize.FULL,
                         KeyDistribution.Name.uniform,
                         1,
                         new ProgressPrinter(new PrintWriter(Writer.nullWriter())));
-        try (ProcessCluster cluster = ground.startNodes();
+        try (ProcessCluster cluster = testbed.startNodes();
                 ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor()) {
             Testbed.Case load =
-                    ground.load(
-                                    cluster.subject(),
+                    testbed.newCase(
+                                    cluster.allNodes(),
                                     "b",
                                     KEYS,
                                     Testbed.VALUE_BYTES,
-                                    ground.closed("peak", Mix.A, 2, 2))
-                            .loaded();
+                                    testbed.closedLoop("peak", Mix.A, 2, 2))
+                            .preload();
             // Warm nodes bear three times the peak of cold ones, which would be no overload.
-            ground.heat(load);
-            double peak = ground.rows(List.of(load)).getFirst().perSecond();
-            long node = cluster.subject().processes().pids().getFirst();
+            testbed.warmUp(load);
+            double peak = testbed.measureInterleaved(List.of(load)).getFirst().perSecond();
+            long nodePid = cluster.allNodes().cpuTime().pids().getFirst();
             List<Future<Long>> samples = new ArrayList<>();
             for (int i = 1; i <= SAMPLES; i++) {
                 samples.add(
                         sampler.schedule(
-                                () -> liveHeapMiB(node),
-                                i * BETWEEN_SAMPLES.toSeconds(),
+                                () -> liveHeapMiB(nodePid),
+                                i * SAMPLE_INTERVAL.toSeconds(),
                                 TimeUnit.SECONDS));
             }
-            Variant crowd =
+            Variant manyClients =
                     new Variant(
-                            "crowd", Mix.A, ground.distribution(), 4_096, 0, Testbed.quorums(2, 2));
-            RateProfile threefold =
+                            "crowd",
+                            Mix.A,
+                            testbed.distribution(),
+                            4_096,
+                            0,
+                            Testbed.quorums(2, 2));
+            RateProfile overload =
                     new RateProfile(
                             List.of(
                                     new RateProfile.Step(
-                                            BETWEEN_SAMPLES.multipliedBy(SAMPLES + 1), 3 * peak)),
+                                            SAMPLE_INTERVAL.multipliedBy(SAMPLES + 1), 3 * peak)),
                             Duration.ofMillis(100));
 
-            List<OperationStats> tallies =
-                    load.bench().follow(load.with(crowd).trial(), threefold, BETWEEN_SAMPLES);
+            List<OperationStats> intervalStats =
+                    load.bench()
+                            .runProfile(load.with(manyClients).trial(), overload, SAMPLE_INTERVAL);
 
-            List<Long> heaps = new ArrayList<>();
+            List<Long> heapSizes = new ArrayList<>();
             for (Future<Long> sample : samples) {
-                heaps.add(sample.get());
+                heapSizes.add(sample.get());
             }
-            List<Long> served =
-                    tallies.stream()
-                            .map(tally -> tally.succeeded() / BETWEEN_SAMPLES.toSeconds())
+            List<Long> servedPerSecond =
+                    intervalStats.stream()
+                            .map(stats -> stats.succeeded() / SAMPLE_INTERVAL.toSeconds())
                             .toList();
             System.out.printf(
-                    Locale.ROOT, "peak %.0f/s, served %s, live heap %s MiB%n", peak, served, heaps);
-            ground.checkNodes(load);
-            assertThat(tallies)
+                    Locale.ROOT,
+                    "peak %.0f/s, served %s, live heap %s MiB%n",
+                    peak,
+                    servedPerSecond,
+                    heapSizes);
+            testbed.requireNodesAlive(load);
+            assertThat(intervalStats)
                     .as("requests are shed, and others are served in every interval")
-                    .anyMatch(tally -> tally.failed() > 0)
-                    .allMatch(tally -> tally.succeeded() > 0);
-            assertThat(heaps).allMatch(heap -> heap < 160);
+                    .anyMatch(stats -> stats.failed() > 0)
+                    .allMatch(stats -> stats.succeeded() > 0);
+            assertThat(heapSizes).allMatch(heap -> heap < 160);
             // Records that wait for LMDB come and go, so the least of each half is compared.
-            assertThat(Collections.min(heaps.subList(SAMPLES / 2, SAMPLES)))
-                    .isLessThan(Collections.min(heaps.subList(0, SAMPLES / 2)) + 16);
+            assertThat(Collections.min(heapSizes.subList(SAMPLES / 2, SAMPLES)))
+                    .isLessThan(Collections.min(heapSizes.subList(0, SAMPLES / 2)) + 16);
         }
     }
 
@@ -110,7 +120,7 @@ class OverloadMemoryTest {
                                 "" + pid,
                                 "GC.class_histogram")
                         .start();
-        String total = new String(jcmd.getInputStream().readAllBytes(), UTF_8).strip();
-        return Long.parseLong(total.substring(total.lastIndexOf(' ') + 1)) >> 20;
+        String histogram = new String(jcmd.getInputStream().readAllBytes(), UTF_8).strip();
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) >> 20;
     }
 }

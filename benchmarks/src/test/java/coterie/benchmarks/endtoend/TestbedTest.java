@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.benchmarks.harness.ProgressPrinter;
-import coterie.benchmarks.load.CpuTime;
+import coterie.benchmarks.load.CpuTimeReader;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.FakeCluster;
 import coterie.benchmarks.load.KeyDistribution;
@@ -32,27 +32,32 @@ final class TestbedTest {
     }
 
     @Test
-    void whatIsMeasuredWhileANodeEndsIsNoFigure() throws Exception {
+    void measurementFailsWhenNodeProcessHasExited() throws Exception {
         Process node = new ProcessBuilder("sleep", "600").start();
         try {
-            Testbed ground =
+            Testbed testbed =
                     new Testbed(
                             List.of(),
                             ExperimentSize.TINY,
                             KeyDistribution.Name.uniform,
                             1,
                             new ProgressPrinter(new PrintWriter(new StringWriter())));
-            SystemUnderTest subject =
+            SystemUnderTest servers =
                     new SystemUnderTest(
                             List.of(Endpoint.parse(cluster.url(0))),
-                            new Routing.Spread(1),
-                            new CpuTime(List.of(node.pid())));
+                            new Routing.PerClient(1),
+                            new CpuTimeReader(List.of(node.pid())));
             Testbed.Case load =
-                    ground.load(subject, "bench", KEYS, 1, ground.closed("reads", Mix.C, 1, 1))
-                            .loaded();
-            assertThat(ground.rows(List.of(load))).hasSize(1);
+                    testbed.newCase(
+                                    servers,
+                                    "bench",
+                                    KEYS,
+                                    1,
+                                    testbed.closedLoop("reads", Mix.C, 1, 1))
+                            .preload();
+            assertThat(testbed.measureInterleaved(List.of(load))).hasSize(1);
             int _ = node.destroyForcibly().waitFor();
-            assertThatThrownBy(() -> ground.rows(List.of(load)))
+            assertThatThrownBy(() -> testbed.measureInterleaved(List.of(load)))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("a node has ended while 'reads' was measured");
         } finally {

@@ -3,7 +3,7 @@ package coterie.benchmarks.growth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.benchmarks.harness.CommandRunner;
-import coterie.benchmarks.load.QuickLauncher;
+import coterie.benchmarks.load.ClassPathLauncher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,11 +17,11 @@ class GrowthCommandTest {
     private final CommandRunner command = new CommandRunner(GrowthCommand::new);
 
     @Test
-    void readsAndWritesArePricedWhileTheNumberOfSiblingsStaysAsItWasLoaded(@TempDir Path directory)
+    void siblingCountStaysConstantWhileReadsAndWritesAreMeasured(@TempDir Path directory)
             throws IOException {
         int status =
                 command.run(
-                        "--launcher=" + String.join(",", QuickLauncher.words()),
+                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
                         "--only=siblings",
                         "--values=1,3",
                         "--seconds=0.3",
@@ -31,18 +31,18 @@ class GrowthCommandTest {
         assertThat(status).as(command.err()).isZero();
         List<String> lines = Files.readAllLines(directory.resolve("growth.csv"));
         assertThat(lines).hasSize(1 + 2 * GrowthRequest.values().length);
-        assertThat(figure(lines, "siblings,1", "bytes_read")).isEqualTo(100);
+        assertThat(quorumReadMetric(lines, "siblings,1", "bytes_read")).isEqualTo(100);
         // An object document: as many values, in base64, with what is said of each.
-        double three = figure(lines, "siblings,3", "bytes_read");
-        assertThat(three).isBetween(3 * 133.0, 3 * 133 + 600.0);
-        assertThat(figure(lines, "siblings,3", "failures")).isZero();
+        double bytesWithThreeSiblings = quorumReadMetric(lines, "siblings,3", "bytes_read");
+        assertThat(bytesWithThreeSiblings).isBetween(3 * 133.0, 3 * 133 + 600.0);
+        assertThat(quorumReadMetric(lines, "siblings,3", "failures")).isZero();
         assertThat(Files.readString(directory.resolve("growth.md")))
                 .contains("| 3 | ", "read, R = 1", "write, W = 2");
         assertThat(directory.resolve("growth-siblings.svg")).content().contains("write, W = 2");
     }
 
     @Test
-    void wrongUsageIsNamed() {
+    void invalidOptionsAreUsageErrors() {
         assertThat(command.run("--only=weather")).isEqualTo(2);
         assertThat(command.run("--values=1,2")).isEqualTo(2);
         assertThat(command.run("--only=nodes", "--values=2")).isEqualTo(2);
@@ -59,12 +59,12 @@ class GrowthCommandTest {
     }
 
     /** Of the reads from a quorum. */
-    private static double figure(List<String> lines, String beginning, String column) {
+    private static double quorumReadMetric(List<String> lines, String rowPrefix, String column) {
         int index = List.of(lines.getFirst().split(",", -1)).indexOf(column);
         String line =
                 lines.stream()
-                        .filter(one -> one.startsWith(beginning + ","))
-                        .filter(one -> one.contains(",read R = 2,"))
+                        .filter(row -> row.startsWith(rowPrefix + ","))
+                        .filter(row -> row.contains(",read R = 2,"))
                         .findFirst()
                         .orElseThrow();
         return Double.parseDouble(line.split(",", -1)[index]);

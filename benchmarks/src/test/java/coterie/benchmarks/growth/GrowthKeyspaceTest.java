@@ -3,7 +3,7 @@ package coterie.benchmarks.growth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.benchmarks.growth.GrowthPoint.Contents;
+import coterie.benchmarks.growth.GrowthPoint.BucketContents;
 import coterie.benchmarks.load.ClientOperation;
 import coterie.benchmarks.load.PreloadOrder;
 import coterie.benchmarks.load.PreloadWorkload;
@@ -19,96 +19,97 @@ import org.junit.jupiter.api.Test;
 class GrowthKeyspaceTest {
 
     @Test
-    void aKeyIsWrittenBlindlyOnceForEachSibling() {
-        PreloadWorkload loading = loading(new GrowthKeyspace(new Contents(1, 2, 10)));
-        Workload client = loading.share();
+    void preloadWritesKeyWithoutContextOncePerSibling() {
+        PreloadWorkload preload = preloadOf(new GrowthKeyspace(new BucketContents(1, 2, 10)));
+        Workload client = preload.forClient();
         for (int sibling = 1; sibling <= 2; sibling++) {
             ClientOperation write = next(client);
             assertThat(write).isEqualTo(ClientOperation.write(0, null));
-            client.answered(write, written("c" + sibling));
+            client.onResponse(write, writeResponse("c" + sibling));
         }
         assertThat(client.next()).isNull();
-        assertThat(loading.loaded()).isEqualTo(1);
+        assertThat(preload.loadedKeys()).isEqualTo(1);
     }
 
     @Test
-    void whateverAFailedWriteLeftIsReplaced() {
-        Workload client = loading(new GrowthKeyspace(new Contents(1, 2, 10))).share();
-        client.answered(next(client), written("c1"));
-        client.failed(next(client));
+    void preloadReplacesAllSiblingsAfterFailedWrite() {
+        Workload client = preloadOf(new GrowthKeyspace(new BucketContents(1, 2, 10))).forClient();
+        client.onResponse(next(client), writeResponse("c1"));
+        client.onFailure(next(client));
         assertThat(next(client)).isEqualTo(ClientOperation.read(0));
-        client.answered(next(client), new ServerResponse(300, 99, "both", null));
+        client.onResponse(next(client), new ServerResponse(300, 99, "both", null));
         assertThat(next(client)).isEqualTo(ClientOperation.write(0, "both"));
-        client.answered(next(client), written("c2"));
+        client.onResponse(next(client), writeResponse("c2"));
         assertThat(next(client)).isEqualTo(ClientOperation.write(0, null));
-        client.answered(next(client), written("c3"));
+        client.onResponse(next(client), writeResponse("c3"));
         assertThat(client.next()).isNull();
     }
 
     @Test
-    void aKeyThatFailsTooOftenIsGivenUp() {
-        PreloadWorkload loading = loading(new GrowthKeyspace(new Contents(1, 1, 10)));
-        Workload client = loading.share();
+    void preloadSkipsKeyAfterMaxAttempts() {
+        PreloadWorkload preload = preloadOf(new GrowthKeyspace(new BucketContents(1, 1, 10)));
+        Workload client = preload.forClient();
         int attempts = 0;
         for (ClientOperation next = client.next(); next != null; next = client.next()) {
-            client.answered(next, new ServerResponse(503, 0, null, "not-ready"));
+            client.onResponse(next, new ServerResponse(503, 0, null, "not-ready"));
             attempts++;
         }
         assertThat(attempts).isEqualTo(PreloadWorkload.MAX_ATTEMPTS);
-        assertThat(loading.givenUp()).isEqualTo(1);
+        assertThat(preload.failedKeys()).isEqualTo(1);
     }
 
     @Test
     void noTwoClientsWriteTheSameKeyAndEachUsesItsOwnLastContext() {
-        GrowthKeyspace keyspace = new GrowthKeyspace(new Contents(5, 1, 10));
-        Set<Integer> all = new HashSet<>();
-        for (int number = 0; number < 2; number++) {
-            Set<Integer> own = new HashSet<>();
-            Workload client = keyspace.writes(number, 2, new SplittableRandom(number));
+        GrowthKeyspace keyspace = new GrowthKeyspace(new BucketContents(5, 1, 10));
+        Set<Integer> allKeys = new HashSet<>();
+        for (int clientIndex = 0; clientIndex < 2; clientIndex++) {
+            Set<Integer> clientKeys = new HashSet<>();
+            Workload client =
+                    keyspace.writeWorkload(clientIndex, 2, new SplittableRandom(clientIndex));
             for (int i = 0; i < 100; i++) {
                 ClientOperation write = next(client);
-                boolean first = own.add(write.key());
-                assertThat(write.context()).isEqualTo(first ? null : "of " + write.key());
-                client.answered(write, written("of " + write.key()));
+                boolean isFirstWrite = clientKeys.add(write.key());
+                assertThat(write.context()).isEqualTo(isFirstWrite ? null : "of " + write.key());
+                client.onResponse(write, writeResponse("of " + write.key()));
             }
-            own.forEach(key -> assertThat(all.add(key)).isTrue());
+            clientKeys.forEach(key -> assertThat(allKeys.add(key)).isTrue());
         }
-        assertThat(all).hasSize(5);
+        assertThat(allKeys).hasSize(5);
     }
 
     @Test
-    void whatLoadingWasToldIsWhatTheFirstWriteKnows() {
-        GrowthKeyspace keyspace = new GrowthKeyspace(new Contents(1, 1, 10));
-        Workload client = loading(keyspace).share();
-        client.answered(next(client), written("loaded"));
-        Workload writer = keyspace.writes(0, 1, new SplittableRandom(1));
+    void firstWriteUsesContextFromPreload() {
+        GrowthKeyspace keyspace = new GrowthKeyspace(new BucketContents(1, 1, 10));
+        Workload client = preloadOf(keyspace).forClient();
+        client.onResponse(next(client), writeResponse("loaded"));
+        Workload writer = keyspace.writeWorkload(0, 1, new SplittableRandom(1));
         assertThat(next(writer)).isEqualTo(ClientOperation.write(0, "loaded"));
     }
 
     @Test
-    void ofManyKeysAnEvenChoiceIsWritten() {
+    void writesUseEvenlySpacedSubsetOfLargeKeyspace() {
         GrowthKeyspace keyspace =
-                new GrowthKeyspace(new Contents(10 * GrowthKeyspace.MAX_WRITTEN, 1, 10));
-        Workload client = keyspace.writes(0, 1, new SplittableRandom(1));
+                new GrowthKeyspace(new BucketContents(10 * GrowthKeyspace.MAX_WRITTEN_KEYS, 1, 10));
+        Workload client = keyspace.writeWorkload(0, 1, new SplittableRandom(1));
         for (int i = 0; i < 100; i++) {
             assertThat(next(client).key() % 10).isZero();
         }
     }
 
     @Test
-    void aWalkReadsEveryThirdKeyOnceAsNodesKeepThem() {
+    void cacheWarmingScanReadsEveryThirdKeyInStorageOrder() {
         PreloadOrder order = new PreloadOrder("b", 10, 64);
-        Workload walk = new GrowthKeyspace(new Contents(10, 1, 10)).walk(order);
-        for (int place = 0; place < 10; place += 3) {
-            assertThat(walk.next()).isEqualTo(ClientOperation.read(order.at(place)));
+        Workload scan = new GrowthKeyspace(new BucketContents(10, 1, 10)).cacheWarmingScan(order);
+        for (int position = 0; position < 10; position += 3) {
+            assertThat(scan.next()).isEqualTo(ClientOperation.read(order.keyAt(position)));
         }
-        assertThat(walk.next()).isNull();
+        assertThat(scan.next()).isNull();
     }
 
     @Test
-    void thereMustBeAsManyKeysAsClients() {
-        GrowthKeyspace keyspace = new GrowthKeyspace(new Contents(3, 1, 10));
-        assertThatThrownBy(() -> keyspace.writes(0, 4, new SplittableRandom(1)))
+    void writeWorkloadRejectsMoreClientsThanKeys() {
+        GrowthKeyspace keyspace = new GrowthKeyspace(new BucketContents(3, 1, 10));
+        assertThatThrownBy(() -> keyspace.writeWorkload(0, 4, new SplittableRandom(1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("4 clients");
     }
@@ -117,11 +118,11 @@ class GrowthKeyspaceTest {
         return Objects.requireNonNull(client.next());
     }
 
-    private static PreloadWorkload loading(GrowthKeyspace keyspace) {
-        return keyspace.loading(new PreloadOrder("b", 1, 64));
+    private static PreloadWorkload preloadOf(GrowthKeyspace keyspace) {
+        return keyspace.preloadWorkload(new PreloadOrder("b", 1, 64));
     }
 
-    private static ServerResponse written(@Nullable String context) {
+    private static ServerResponse writeResponse(@Nullable String context) {
         return new ServerResponse(204, 0, context, null);
     }
 }

@@ -13,12 +13,12 @@ class ArrivalScheduleTest {
     private static final long SECOND = 1_000_000_000L;
 
     @Test
-    void requestsAtARateAreDueAtEqualDistancesHoweverLateTheyAreSent() {
+    void fixedRateKeepsEvenSpacingWhenRequestsAreSentLate() {
         ArrivalSchedule arrivals = constant(4);
         assertThat(arrivals.nextNanos(START)).isEqualTo(START);
-        arrivals.taken();
+        arrivals.advance();
         assertThat(arrivals.nextNanos(START + 3 * SECOND)).isEqualTo(START + SECOND / 4);
-        arrivals.taken();
+        arrivals.advance();
         assertThat(arrivals.nextNanos(START + 3 * SECOND)).isEqualTo(START + SECOND / 2);
     }
 
@@ -26,21 +26,21 @@ class ArrivalScheduleTest {
     void aRateDoesNotDriftOverManyRequests() {
         ArrivalSchedule arrivals = constant(3);
         for (int i = 0; i < 3 * 86_400; i++) {
-            arrivals.taken();
+            arrivals.advance();
         }
         assertThat(arrivals.nextNanos(START)).isEqualTo(START + 86_400 * SECOND);
     }
 
     @Test
-    void requestsThatWereDueAndNotSentAreGivenUpInTheEnd() {
+    void unsentRequestsDueBeforeCutoffAreDropped() {
         ArrivalSchedule arrivals = constant(10);
-        arrivals.taken();
-        List<Long> givenUp = new ArrayList<>();
-        arrivals.giveUpLate(START + SECOND, givenUp::add);
-        arrivals.giveUpBefore(START + SECOND / 10, givenUp::add);
-        assertThat(givenUp).isEmpty();
-        arrivals.giveUpBefore(START + SECOND / 2, givenUp::add);
-        assertThat(givenUp)
+        arrivals.advance();
+        List<Long> dropped = new ArrayList<>();
+        arrivals.dropOverdue(START + SECOND, dropped::add);
+        arrivals.dropDueBefore(START + SECOND / 10, dropped::add);
+        assertThat(dropped).isEmpty();
+        arrivals.dropDueBefore(START + SECOND / 2, dropped::add);
+        assertThat(dropped)
                 .containsExactly(
                         START + SECOND / 10,
                         START + 2 * (SECOND / 10),
@@ -50,14 +50,14 @@ class ArrivalScheduleTest {
     }
 
     @Test
-    void aRateFollowsTheOther() {
+    void scheduleSwitchesRateWhenStepEnds() {
         ArrivalSchedule arrivals = stepped(Duration.ofHours(1));
-        List<Long> due = new ArrayList<>();
+        List<Long> dueTimes = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
-            due.add(arrivals.nextNanos(START) - START);
-            arrivals.taken();
+            dueTimes.add(arrivals.nextNanos(START) - START);
+            arrivals.advance();
         }
-        assertThat(due)
+        assertThat(dueTimes)
                 .containsExactly(
                         0L,
                         SECOND / 2,
@@ -68,16 +68,16 @@ class ArrivalScheduleTest {
     }
 
     @Test
-    void whatIsTooLateIsNotSent() {
+    void requestIsDroppedAfterMaxDelay() {
         ArrivalSchedule arrivals = stepped(Duration.ofMillis(600));
-        List<Long> givenUp = new ArrayList<>();
-        arrivals.giveUpLate(START + SECOND, givenUp::add);
-        assertThat(givenUp).containsExactly(START);
+        List<Long> dropped = new ArrayList<>();
+        arrivals.dropOverdue(START + SECOND, dropped::add);
+        assertThat(dropped).containsExactly(START);
         assertThat(arrivals.nextNanos(START + SECOND)).isEqualTo(START + SECOND / 2);
     }
 
     @Test
-    void inAClosedLoopARequestIsDueWheneverAClientCanSendIt() {
+    void closedLoopRequestIsDueImmediately() {
         assertThat(new ArrivalSchedule.ClosedLoop().nextNanos(START)).isEqualTo(START);
     }
 
@@ -92,10 +92,10 @@ class ArrivalScheduleTest {
     }
 
     /** 2 a second for a second, then 4. */
-    private static ArrivalSchedule stepped(Duration lateness) {
+    private static ArrivalSchedule stepped(Duration maxDelay) {
         RateProfile.Step first = new RateProfile.Step(Duration.ofSeconds(1), 2);
-        RateProfile.Step then = new RateProfile.Step(Duration.ofSeconds(1), 4);
+        RateProfile.Step second = new RateProfile.Step(Duration.ofSeconds(1), 4);
         return new ArrivalSchedule.FixedRate(
-                START, new RateProfile(List.of(first, then), lateness));
+                START, new RateProfile(List.of(first, second), maxDelay));
     }
 }

@@ -12,16 +12,16 @@ class BatchCodecTest {
 
     private final WireProtocol.ClientCodec codec =
             BatchCodec.protocol(3, 8)
-                    .begin(
+                    .newCodec(
                             new Endpoint("127.0.0.1", 8101),
                             "shop",
-                            Quorums.DEFAULTS,
+                            ConsistencySettings.DEFAULTS,
                             new PayloadGenerator(8, new SplittableRandom(1)));
 
     @Test
     void aBatchFailsIfAnyKeyFails() throws IOException {
         assertThat(respond(200, 204, 429, 204).failureKind()).isEqualTo("429");
-        assertThat(respond(200, 204, 204, 204).ok()).isTrue();
+        assertThat(respond(200, 204, 204, 204).isSuccess()).isTrue();
         assertThat(respond(200, 204, 204, 503).failureKind()).isEqualTo("503");
         assertThat(respond(413).failureKind()).isEqualTo("413");
     }

@@ -16,7 +16,7 @@ class EndpointTest {
     }
 
     @Test
-    void whatIsNotPlainHttpIsRejected() {
+    void httpsUrlAndUrlWithoutHostAreRejected() {
         assertThatThrownBy(() -> Endpoint.parse("https://host"))
                 .hasMessageContaining("https://host");
         assertThatThrownBy(() -> Endpoint.parse("http://"))

@@ -30,23 +30,23 @@ public final class FakeCluster implements AutoCloseable {
 
     /** How it treats the next request that it gets for a value. */
     public enum Fault {
-        PROBLEM,
+        ERROR_RESPONSE,
         DISCONNECT,
-        SILENCE,
-        GARBAGE
+        NO_RESPONSE,
+        MALFORMED_RESPONSE
     }
 
     /** A request for a value that it answered. */
-    public record Seen(int node, String key, String context, String w) {}
+    public record RecordedRequest(int node, String key, String context, String w) {}
 
-    private record Stored(int version, Buffer value) {}
+    private record StoredValue(int version, Buffer value) {}
 
     private final Vertx vertx = Vertx.vertx();
     private final List<HttpServer> nodes = new ArrayList<>();
-    private final Map<String, Stored> values = new ConcurrentHashMap<>();
+    private final Map<String, StoredValue> values = new ConcurrentHashMap<>();
     private final Queue<Fault> faults = new ConcurrentLinkedQueue<>();
-    private final Queue<Seen> writes = new ConcurrentLinkedQueue<>();
-    private final Queue<Seen> reads = new ConcurrentLinkedQueue<>();
+    private final Queue<RecordedRequest> writes = new ConcurrentLinkedQueue<>();
+    private final Queue<RecordedRequest> reads = new ConcurrentLinkedQueue<>();
     private final AtomicInteger versions = new AtomicInteger();
 
     /** Starts both. */
@@ -66,23 +66,23 @@ public final class FakeCluster implements AutoCloseable {
         return "http://127.0.0.1:" + nodes.get(node).actualPort();
     }
 
-    public void fail(Fault fault) {
+    public void injectFault(Fault fault) {
         faults.add(fault);
     }
 
-    public List<Seen> writes() {
+    public List<RecordedRequest> writes() {
         return List.copyOf(writes);
     }
 
-    public List<Seen> reads() {
+    public List<RecordedRequest> reads() {
         return List.copyOf(reads);
     }
 
-    public int values() {
+    public int keyCount() {
         return values.size();
     }
 
-    public static int holder(String key) {
+    public static int ownerOf(String key) {
         byte[] bytes = key.getBytes(StandardCharsets.US_ASCII);
         return new Partitioner(PARTITIONS).of(Key.of("bench", bytes)).value() % NODES;
     }
@@ -98,55 +98,56 @@ public final class FakeCluster implements AutoCloseable {
                                             .encode());
             case "/v1/cluster" -> request.response().end(members().encode());
             case "/v1/cluster/ring" -> request.response().end(ring().encode());
-            default -> request.body().onSuccess(body -> value(node, request, body));
+            default -> request.body().onSuccess(body -> handleKeyRequest(node, request, body));
         }
     }
 
-    private void value(int node, HttpServerRequest request, Buffer body) {
+    private void handleKeyRequest(int node, HttpServerRequest request, Buffer body) {
         Fault fault = faults.poll();
         if (fault != null) {
-            fail(request, fault);
+            applyFault(request, fault);
             return;
         }
         String key = request.path().substring("/v1/kv/bench/".length());
         if (request.method().equals(HttpMethod.PUT)) {
-            Stored stored = new Stored(versions.incrementAndGet(), body);
-            writes.add(seen(node, key, request));
+            StoredValue stored = new StoredValue(versions.incrementAndGet(), body);
+            writes.add(recordOf(node, key, request));
             values.put(key, stored);
-            answer(request, stored).setStatusCode(204).end();
+            responseWithContext(request, stored).setStatusCode(204).end();
             return;
         }
-        reads.add(seen(node, key, request));
-        Stored stored = values.get(key);
+        reads.add(recordOf(node, key, request));
+        StoredValue stored = values.get(key);
         if (stored == null) {
-            problem(request, 404, "not-found");
+            sendProblem(request, 404, "not-found");
         } else {
-            answer(request, stored).end(stored.value());
+            responseWithContext(request, stored).end(stored.value());
         }
     }
 
-    private static Seen seen(int node, String key, HttpServerRequest request) {
-        return new Seen(
+    private static RecordedRequest recordOf(int node, String key, HttpServerRequest request) {
+        return new RecordedRequest(
                 node,
                 key,
                 request.headers().get("Coterie-Context"),
                 request.headers().get("Coterie-W"));
     }
 
-    private static HttpServerResponse answer(HttpServerRequest request, Stored stored) {
+    private static HttpServerResponse responseWithContext(
+            HttpServerRequest request, StoredValue stored) {
         return request.response().putHeader("Coterie-Context", "v" + stored.version());
     }
 
-    private static void fail(HttpServerRequest request, Fault fault) {
+    private static void applyFault(HttpServerRequest request, Fault fault) {
         switch (fault) {
-            case PROBLEM -> problem(request, 503, "quorum-not-met");
+            case ERROR_RESPONSE -> sendProblem(request, 503, "quorum-not-met");
             case DISCONNECT -> request.connection().close();
-            case GARBAGE -> request.response().putHeader("Content-Length", "some").end();
-            case SILENCE -> {}
+            case MALFORMED_RESPONSE -> request.response().putHeader("Content-Length", "some").end();
+            case NO_RESPONSE -> {}
         }
     }
 
-    private static void problem(HttpServerRequest request, int status, String code) {
+    private static void sendProblem(HttpServerRequest request, int status, String code) {
         request.response()
                 .setStatusCode(status)
                 .end(new JsonObject().put("type", "urn:coterie:problem:" + code).encode());

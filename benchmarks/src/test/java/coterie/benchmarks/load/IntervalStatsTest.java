@@ -9,33 +9,33 @@ class IntervalStatsTest {
     private static final MeasurementWindow WINDOW = new MeasurementWindow(100, 125);
 
     @Test
-    void eachIntervalIsCountedApart() {
-        IntervalStats tallies = new IntervalStats(WINDOW, 10, true);
-        Objects.requireNonNull(tallies.at(100)).failed("a");
-        Objects.requireNonNull(tallies.at(109)).failed("a");
-        Objects.requireNonNull(tallies.at(110)).failed("b");
-        Objects.requireNonNull(tallies.at(124)).failed("c");
-        assertThat(tallies.inOrder())
+    void eachIntervalIsCountedSeparately() {
+        IntervalStats stats = new IntervalStats(WINDOW, 10, true);
+        Objects.requireNonNull(stats.at(100)).recordFailure("a");
+        Objects.requireNonNull(stats.at(109)).recordFailure("a");
+        Objects.requireNonNull(stats.at(110)).recordFailure("b");
+        Objects.requireNonNull(stats.at(124)).recordFailure("c");
+        assertThat(stats.intervals())
                 .extracting(OperationStats::failed)
                 .containsExactly(2L, 1L, 1L);
     }
 
     @Test
-    void whatWasMeantToStartOutsideTheWindowIsNotCounted() {
-        IntervalStats tallies = IntervalStats.whole(WINDOW, true);
-        assertThat(tallies.at(99)).isNull();
-        assertThat(tallies.at(125)).isNull();
-        assertThat(tallies.inOrder()).hasSize(1).contains(tallies.at(124));
+    void operationScheduledOutsideWindowIsNotCounted() {
+        IntervalStats stats = IntervalStats.singleInterval(WINDOW, true);
+        assertThat(stats.at(99)).isNull();
+        assertThat(stats.at(125)).isNull();
+        assertThat(stats.intervals()).hasSize(1).contains(stats.at(124));
     }
 
     @Test
-    void threadsAreAddedIntervalByInterval() {
+    void statsOfThreadsAreSummedPerInterval() {
         IntervalStats sum = new IntervalStats(WINDOW, 10, true);
         for (int thread = 0; thread < 3; thread++) {
-            IntervalStats own = new IntervalStats(WINDOW, 10, true);
-            Objects.requireNonNull(own.at(115)).failed("a");
-            sum.add(own);
+            IntervalStats threadStats = new IntervalStats(WINDOW, 10, true);
+            Objects.requireNonNull(threadStats.at(115)).recordFailure("a");
+            sum.add(threadStats);
         }
-        assertThat(sum.inOrder()).extracting(OperationStats::failed).containsExactly(0L, 3L, 0L);
+        assertThat(sum.intervals()).extracting(OperationStats::failed).containsExactly(0L, 3L, 0L);
     }
 }

@@ -8,15 +8,15 @@ import org.junit.jupiter.api.Test;
 class JvmFlagsTest {
 
     @Test
-    void flagsStandBetweenTheProgramAndTheClassPath() {
-        List<String> words =
+    void flagsAreArgumentsBetweenProgramAndClassPath() {
+        List<String> commandLine =
                 List.of("/jdk/bin/java", "-XX:+UseZGC", "-Xmx512m", "-cp", "a.jar", "Main", "-x");
-        assertThat(JvmFlags.flags(words)).containsExactly("-XX:+UseZGC", "-Xmx512m");
+        assertThat(JvmFlags.extractFlags(commandLine)).containsExactly("-XX:+UseZGC", "-Xmx512m");
     }
 
     @Test
-    void agentsAndRecordingsAreNotShared() {
-        List<String> words =
+    void agentAndFlightRecordingFlagsAreOmitted() {
+        List<String> commandLine =
                 List.of(
                         "java",
                         "-agentlib:jdwp=x",
@@ -25,11 +25,11 @@ class JvmFlagsTest {
                         "-ea",
                         "-cp",
                         "a");
-        assertThat(JvmFlags.flags(words)).containsExactly("-ea");
+        assertThat(JvmFlags.extractFlags(commandLine)).containsExactly("-ea");
     }
 
     @Test
-    void aProcessThatIsNoJvmHasNone() {
-        assertThat(JvmFlags.flags(List.of("sleep", "10"))).isEmpty();
+    void nonJavaProcessHasNoFlags() {
+        assertThat(JvmFlags.extractFlags(List.of("sleep", "10"))).isEmpty();
     }
 }

@@ -28,17 +28,17 @@ class LoadReportTest {
     private static final long MICRO = 1_000;
 
     @Test
-    void percentilesAreTheLatenciesThatSoManyStayWithin() {
-        OperationStats tally = tally(1_000);
+    void percentilesMatchRecordedLatencies() {
+        OperationStats stats = statsWithReads(1_000);
         assertThat(
                         Percentile.REPORTED.stream()
                                 .map(percentile ->
                                         Math.round(
                                                 percentile.microsOf(
-                                                        tally.latencies(
+                                                        stats.latencies(
                                                                 ClientOperation.Kind.READ)))))
                 .containsExactly(500L, 900L, 990L, 999L, 1_000L);
-        assertThat(tally.latencies(ClientOperation.Kind.WRITE).getTotalCount()).isZero();
+        assertThat(stats.latencies(ClientOperation.Kind.WRITE).getTotalCount()).isZero();
     }
 
     @Test
@@ -61,7 +61,7 @@ class LoadReportTest {
     }
 
     @Test
-    void anEvenNumberOfRunsHasItsMedianBetweenTheTwoInTheMiddle() {
+    void medianOfEvenNumberOfRunsIsMeanOfMiddleTwo() {
         VariantSummary summary =
                 VariantSummary.of(List.of(result("a", 1, 100), result("a", 2, 200))).getFirst();
         assertThat(summary.median(RunResult::throughput)).isEqualTo(75);
@@ -107,26 +107,26 @@ class LoadReportTest {
 
     private static String print(LoadReport.Format format) {
         RunResult result = result("w=1", 1, 1_000);
-        result.tally().failed("503 quorum-not-met");
-        result.tally().failed("503 quorum-not-met");
+        result.stats().recordFailure("503 quorum-not-met");
+        result.stats().recordFailure("503 quorum-not-met");
         StringWriter printed = new StringWriter();
         new LoadReport(PLAN, List.of(result)).print(format, new PrintWriter(printed));
         return printed.toString();
     }
 
     private static RunResult result(String variant, int run, int reads) {
-        return new RunResult(variant, run, 2, tally(reads), 7, Double.NaN);
+        return new RunResult(variant, run, 2, statsWithReads(reads), 7, Double.NaN);
     }
 
     /** As many reads as are asked for, of 1 µs, 2 µs and so on; the first of them of siblings. */
-    private static OperationStats tally(int reads) {
-        OperationStats tally = new OperationStats(true);
+    private static OperationStats statsWithReads(int reads) {
+        OperationStats stats = new OperationStats(true);
         for (int i = 1; i <= reads; i++) {
-            tally.answered(
+            stats.recordResponse(
                     ClientOperation.read(i),
                     new ServerResponse(i == 1 ? 300 : 200, 16, null, null),
                     i * MICRO);
         }
-        return tally;
+        return stats;
     }
 }

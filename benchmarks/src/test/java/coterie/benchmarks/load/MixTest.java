@@ -13,13 +13,13 @@ class MixTest {
 
     @ParameterizedTest
     @CsvSource({"A, 0.50", "B, 0.95", "C, 1.00", "W, 0.00"})
-    void readsMakeUpTheShareThatTheMixSays(Mix mix, double share) {
+    void fractionOfReadsMatchesMix(Mix mix, double readFraction) {
         SplittableRandom random = new SplittableRandom(3);
         int reads = 0;
         for (int i = 0; i < DRAWS; i++) {
             reads += mix.draw(random) == ClientOperation.Kind.READ ? 1 : 0;
         }
-        assertThat((double) reads / DRAWS).isCloseTo(share, within(0.01));
+        assertThat((double) reads / DRAWS).isCloseTo(readFraction, within(0.01));
     }
 
     @Test
@@ -31,13 +31,13 @@ class MixTest {
     }
 
     @Test
-    void aMergingClientWritesWhatItHasJustReadWithThatContext() {
+    void mergingMixFollowsReadWithWriteOfSameKeyAndContext() {
         Workload client =
                 new MixedWorkload(
-                        Mix.M, _ -> 3, new Contexts(4, 1).shared(), new SplittableRandom(1));
+                        Mix.M, _ -> 3, new ClientContexts(4, 1).shared(), new SplittableRandom(1));
 
         assertThat(client.next()).isEqualTo(ClientOperation.read(3));
-        client.answered(ClientOperation.read(3), new ServerResponse(300, 1, "seen", null));
+        client.onResponse(ClientOperation.read(3), new ServerResponse(300, 1, "seen", null));
         assertThat(client.next()).isEqualTo(ClientOperation.write(3, "seen"));
         assertThat(client.next()).isEqualTo(ClientOperation.read(3));
     }

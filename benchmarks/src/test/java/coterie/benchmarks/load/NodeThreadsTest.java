@@ -17,38 +17,42 @@ import org.junit.jupiter.api.condition.OS;
 @Tag("ci")
 final class NodeThreadsTest {
     private static final long PID = ProcessHandle.current().pid();
-    private static final Duration WORK = Duration.ofMillis(50);
+    private static final Duration BUSY_TIME = Duration.ofMillis(50);
 
-    private static void work() {
+    private static void burnCpu() {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-        while (threads.getCurrentThreadCpuTime() < WORK.toNanos()) {
+        while (threads.getCurrentThreadCpuTime() < BUSY_TIME.toNanos()) {
             Thread.onSpinWait();
         }
     }
 
-    private static ExecutorService worked(String name)
+    private static ExecutorService threadAfterBurningCpu(String name)
             throws ExecutionException, InterruptedException {
         ExecutorService thread =
                 Executors.newSingleThreadExecutor(Thread.ofPlatform().name(name).factory());
-        thread.submit(NodeThreadsTest::work).get();
+        thread.submit(NodeThreadsTest::burnCpu).get();
         return thread;
     }
 
     @Test
-    void theTimeOfANodeThatCameLaterIsLeftOutOfItsProcess()
+    void cpuTimeExcludesThreadsOfNodeThatStartedLater()
             throws ExecutionException, InterruptedException {
-        try (var _ = worked("shard-0-writer")) {
-            NodeThreads staying = NodeThreads.of(PID);
-            try (var _ = worked("shard-1-writer");
-                    var _ = worked("of no node")) {
-                NodeThreads returned = NodeThreads.of(PID).since(staying);
-                CpuTime all = CpuTime.ofThisProcess();
+        try (var _ = threadAfterBurningCpu("shard-0-writer")) {
+            NodeThreads earlierThreads = NodeThreads.of(PID);
+            try (var _ = threadAfterBurningCpu("shard-1-writer");
+                    var _ = threadAfterBurningCpu("of no node")) {
+                NodeThreads newThreads = NodeThreads.of(PID).startedSince(earlierThreads);
+                CpuTimeReader process = CpuTimeReader.ofThisProcess();
 
-                Duration without = new CpuTime(all.pids(), returned::used).used().orElseThrow();
+                Duration withoutNewThreads =
+                        new CpuTimeReader(process.pids(), newThreads::cpuTime)
+                                .totalCpuTime()
+                                .orElseThrow();
 
-                assertThat(returned.tasks()).hasSize(1);
-                assertThat(returned.used()).isBetween(WORK, WORK.multipliedBy(2));
-                assertThat(all.used().orElseThrow().minus(without)).isGreaterThanOrEqualTo(WORK);
+                assertThat(newThreads.tasks()).hasSize(1);
+                assertThat(newThreads.cpuTime()).isBetween(BUSY_TIME, BUSY_TIME.multipliedBy(2));
+                assertThat(process.totalCpuTime().orElseThrow().minus(withoutNewThreads))
+                        .isGreaterThanOrEqualTo(BUSY_TIME);
             }
         }
     }

@@ -13,44 +13,44 @@ class OperationStatsTest {
     @ParameterizedTest
     @ValueSource(ints = {400, 404, 409, 429, 500, 503, 507})
     void everyErrorIsAFailureAndHasNoLatency(int status) {
-        OperationStats tally = new OperationStats(true);
-        tally.answered(READ, new ServerResponse(status, 10, null, null), 5);
-        tally.answered(WRITE, new ServerResponse(status, 10, null, null), 5);
-        assertThat(tally.failures()).containsEntry(Integer.toString(status), 2L);
-        assertThat(tally.failed()).isEqualTo(2);
-        assertThat(tally.succeeded()).isZero();
+        OperationStats stats = new OperationStats(true);
+        stats.recordResponse(READ, new ServerResponse(status, 10, null, null), 5);
+        stats.recordResponse(WRITE, new ServerResponse(status, 10, null, null), 5);
+        assertThat(stats.failures()).containsEntry(Integer.toString(status), 2L);
+        assertThat(stats.failed()).isEqualTo(2);
+        assertThat(stats.succeeded()).isZero();
     }
 
     @Test
-    void siblingsAreASuccess() {
-        OperationStats tally = new OperationStats(true);
-        tally.answered(READ, new ServerResponse(300, 10, "c", null), 5);
-        assertThat(tally.succeeded()).isOne();
-        assertThat(tally.siblings()).isOne();
+    void readWithSiblingsCountsAsSuccess() {
+        OperationStats stats = new OperationStats(true);
+        stats.recordResponse(READ, new ServerResponse(300, 10, "c", null), 5);
+        assertThat(stats.succeeded()).isOne();
+        assertThat(stats.readsWithSiblings()).isOne();
     }
 
     @Test
-    void anAbsentKeyIsAFailureOnlyIfItWasLoaded() {
-        OperationStats tally = new OperationStats(false);
-        tally.answered(READ, new ServerResponse(404, 10, null, "not-found"), 5);
-        tally.answered(WRITE, new ServerResponse(404, 10, null, "not-found"), 5);
-        assertThat(tally.absent()).isOne();
-        assertThat(tally.succeeded()).isOne();
-        assertThat(tally.failures()).containsEntry("404 not-found", 1L);
+    void notFoundWithoutPreloadIsSuccessForReadButFailureForWrite() {
+        OperationStats stats = new OperationStats(false);
+        stats.recordResponse(READ, new ServerResponse(404, 10, null, "not-found"), 5);
+        stats.recordResponse(WRITE, new ServerResponse(404, 10, null, "not-found"), 5);
+        assertThat(stats.readsNotFound()).isOne();
+        assertThat(stats.succeeded()).isOne();
+        assertThat(stats.failures()).containsEntry("404 not-found", 1L);
     }
 
     @Test
-    void talliesOfSeveralThreadsAddUp() {
+    void statsOfSeveralThreadsAreSummed() {
         OperationStats sum = new OperationStats(true);
         for (int thread = 0; thread < 2; thread++) {
-            OperationStats tally = new OperationStats(true);
-            tally.answered(READ, new ServerResponse(300, 10, null, null), 5);
-            tally.answered(WRITE, new ServerResponse(204, 0, null, null), 5);
-            tally.failed("no answer");
-            sum.add(tally);
+            OperationStats stats = new OperationStats(true);
+            stats.recordResponse(READ, new ServerResponse(300, 10, null, null), 5);
+            stats.recordResponse(WRITE, new ServerResponse(204, 0, null, null), 5);
+            stats.recordFailure("no answer");
+            sum.add(stats);
         }
         assertThat(sum.succeeded()).isEqualTo(4);
-        assertThat(sum.siblings()).isEqualTo(2);
+        assertThat(sum.readsWithSiblings()).isEqualTo(2);
         assertThat(sum.bytesRead()).isEqualTo(20);
         assertThat(sum.failures()).containsEntry("no answer", 2L);
     }

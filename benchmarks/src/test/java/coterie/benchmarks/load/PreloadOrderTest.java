@@ -16,27 +16,27 @@ class PreloadOrderTest {
     private static final int UNORDERED_BITS = 36;
 
     @Test
-    void everyKeyHasOnePlace() {
+    void everyKeyAppearsExactlyOnce() {
         PreloadOrder order = new PreloadOrder("b", KEYS, 64);
-        assertThat(IntStream.range(0, order.keys()).map(order::at).sorted())
+        assertThat(IntStream.range(0, order.keys()).map(order::keyAt).sorted())
                 .containsExactlyElementsOf(IntStream.range(0, KEYS).boxed().toList());
     }
 
     @Test
-    void fourPartitionsAreLoadedTogetherAndEachByTheTopBitsOfTheHash() {
+    void keysAreOrderedByGroupOfFourPartitionsAndThenByHash() {
         for (int partitions : List.of(1, 64, 4_096)) {
             PreloadOrder order = new PreloadOrder("b", KEYS, partitions);
             Partitioner partitioner = new Partitioner(partitions);
             int group = 0;
-            Map<Integer, Long> last = new HashMap<>();
-            for (int place = 0; place < KEYS; place++) {
-                long hash = LoadGenerator.key("b", order.at(place)).hash();
+            Map<Integer, Long> lastHashByPartition = new HashMap<>();
+            for (int position = 0; position < KEYS; position++) {
+                long hash = LoadGenerator.key("b", order.keyAt(position)).hash();
                 int partition = partitioner.of(hash).value();
                 assertThat(partition / 4).isGreaterThanOrEqualTo(group);
                 group = partition / 4;
-                Long before = last.put(partition, hash);
-                if (before != null) {
-                    assertThat(before >>> UNORDERED_BITS)
+                Long previousHash = lastHashByPartition.put(partition, hash);
+                if (previousHash != null) {
+                    assertThat(previousHash >>> UNORDERED_BITS)
                             .as("of %d", partitions)
                             .isLessThanOrEqualTo(hash >>> UNORDERED_BITS);
                 }

@@ -12,73 +12,75 @@ class PreloadWorkloadTest {
             new ServerResponse(503, 60, null, "quorum-not-met");
 
     private final @Nullable String[] contexts = new @Nullable String[2];
-    private final PreloadWorkload loading =
+    private final PreloadWorkload preload =
             PreloadWorkload.ofValues(contexts, 4, false, key -> key);
-    private final Workload client = loading.share();
+    private final Workload client = preload.forClient();
 
     @Test
     void aKeyThatIsAbsentIsWritten() {
-        answer(ClientOperation.read(0), ABSENT);
-        answer(ClientOperation.write(0, null), new ServerResponse(204, 0, "c1", null));
+        expectAndRespond(ClientOperation.read(0), ABSENT);
+        expectAndRespond(ClientOperation.write(0, null), new ServerResponse(204, 0, "c1", null));
         assertThat(contexts[0]).isEqualTo("c1");
-        assertThat(loading.loaded()).isOne();
+        assertThat(preload.loadedKeys()).isOne();
         assertThat(client.next()).isEqualTo(ClientOperation.read(1));
     }
 
     @Test
-    void aKeyThatHoldsAValueOfTheLengthIsLeftAsItIs() {
-        answer(ClientOperation.read(0), new ServerResponse(200, 4, "c1", null));
+    void keyWithValueOfExpectedLengthIsNotWritten() {
+        expectAndRespond(ClientOperation.read(0), new ServerResponse(200, 4, "c1", null));
         assertThat(contexts[0]).isEqualTo("c1");
         assertThat(client.next()).isEqualTo(ClientOperation.read(1));
     }
 
     @Test
-    void siblingsAndOtherLengthsAreCoveredByAWrite() {
-        answer(ClientOperation.read(0), new ServerResponse(300, 4, "c1", null));
-        answer(ClientOperation.write(0, "c1"), new ServerResponse(204, 0, "c2", null));
-        answer(ClientOperation.read(1), new ServerResponse(200, 5, "c3", null));
-        answer(ClientOperation.write(1, "c3"), new ServerResponse(204, 0, "c4", null));
+    void siblingsAndValueOfWrongLengthAreOverwritten() {
+        expectAndRespond(ClientOperation.read(0), new ServerResponse(300, 4, "c1", null));
+        expectAndRespond(ClientOperation.write(0, "c1"), new ServerResponse(204, 0, "c2", null));
+        expectAndRespond(ClientOperation.read(1), new ServerResponse(200, 5, "c3", null));
+        expectAndRespond(ClientOperation.write(1, "c3"), new ServerResponse(204, 0, "c4", null));
         assertThat(contexts).containsExactly("c2", "c4");
         assertThat(client.next()).isNull();
     }
 
     @Test
-    void aWriteThatFailedBeginsAgainWithARead() {
-        answer(ClientOperation.read(0), ABSENT);
-        answer(ClientOperation.write(0, null), FAILED);
+    void failedWriteIsRetriedStartingWithRead() {
+        expectAndRespond(ClientOperation.read(0), ABSENT);
+        expectAndRespond(ClientOperation.write(0, null), FAILED);
         assertThat(client.next()).isEqualTo(ClientOperation.read(0));
     }
 
     @Test
-    void aKeyIsGivenUpAfterTheLastAttempt() {
+    void keyIsSkippedAfterMaxAttempts() {
         for (int attempt = 0; attempt < PreloadWorkload.MAX_ATTEMPTS; attempt++) {
-            assertThat(loading.givenUp()).isZero();
-            answer(ClientOperation.read(0), FAILED);
+            assertThat(preload.failedKeys()).isZero();
+            expectAndRespond(ClientOperation.read(0), FAILED);
         }
-        assertThat(loading.givenUp()).isOne();
+        assertThat(preload.failedKeys()).isOne();
         assertThat(client.next()).isEqualTo(ClientOperation.read(1));
     }
 
     @Test
-    void keysThatNobodyWroteAreWrittenAtOnceAndReadOnlyAfterAFailure() {
-        Workload fresh = PreloadWorkload.ofValues(contexts, 4, true, key -> key).share();
-        assertThat(fresh.next()).isEqualTo(ClientOperation.write(0, null));
-        fresh.answered(ClientOperation.write(0, null), FAILED);
-        assertThat(fresh.next()).isEqualTo(ClientOperation.read(0));
-        fresh.answered(ClientOperation.read(0), new ServerResponse(200, 4, "c1", null));
-        assertThat(fresh.next()).isEqualTo(ClientOperation.write(1, null));
+    void keyInEmptyBucketIsReadOnlyAfterFailedWrite() {
+        Workload emptyBucketClient =
+                PreloadWorkload.ofValues(contexts, 4, true, key -> key).forClient();
+        assertThat(emptyBucketClient.next()).isEqualTo(ClientOperation.write(0, null));
+        emptyBucketClient.onResponse(ClientOperation.write(0, null), FAILED);
+        assertThat(emptyBucketClient.next()).isEqualTo(ClientOperation.read(0));
+        emptyBucketClient.onResponse(
+                ClientOperation.read(0), new ServerResponse(200, 4, "c1", null));
+        assertThat(emptyBucketClient.next()).isEqualTo(ClientOperation.write(1, null));
     }
 
     @Test
-    void clientsShareTheKeys() {
-        Workload other = loading.share();
+    void eachClientLoadsDifferentKey() {
+        Workload otherClient = preload.forClient();
         assertThat(client.next()).isEqualTo(ClientOperation.read(0));
-        assertThat(other.next()).isEqualTo(ClientOperation.read(1));
+        assertThat(otherClient.next()).isEqualTo(ClientOperation.read(1));
     }
 
-    private void answer(ClientOperation expected, ServerResponse answer) {
+    private void expectAndRespond(ClientOperation expected, ServerResponse response) {
         ClientOperation operation = Objects.requireNonNull(client.next());
         assertThat(operation).isEqualTo(expected);
-        client.answered(operation, answer);
+        client.onResponse(operation, response);
     }
 }

@@ -21,11 +21,11 @@ class RepairCommandTest {
     private final CommandRunner command = new CommandRunner(RepairCommand::new);
 
     @Test
-    void everyKindOfRepairIsMeasuredBetweenQuietRuns() throws IOException {
+    void everyKindOfRepairIsMeasuredBetweenBaselineRuns() throws IOException {
         int status =
                 command.run(
-                        "--launcher=" + String.join(",", QuickLauncher.words()),
-                        "--http-port=" + Ports.free(3).getFirst(),
+                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
+                        "--http-port=" + Ports.findFree(3).getFirst(),
                         "--keys=200",
                         "--seconds=0.3",
                         "--warmup=0.3",
@@ -51,11 +51,11 @@ class RepairCommandTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void theNodesThatStayCanBeCountedAlone() throws IOException {
+    void cpuTimeIsReportedWhenRestartedNodeIsExcluded() throws IOException {
         int status =
                 command.run(
-                        "--launcher=" + String.join(",", QuickLauncher.words()),
-                        "--http-port=" + Ports.free(3).getFirst(),
+                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
+                        "--http-port=" + Ports.findFree(3).getFirst(),
                         "--staying",
                         "--jit-warmup=0",
                         "--work=REFILL",
@@ -68,7 +68,7 @@ class RepairCommandTest {
     }
 
     @Test
-    void wrongUsageIsNamed() {
+    void invalidOptionsAreUsageErrors() {
         assertThat(command.run("--compare", "r=1", "r=2")).isEqualTo(2);
         assertThat(command.run("--work=QUIET")).isEqualTo(2);
         assertThat(command.run("--work=NAP")).isEqualTo(2);
@@ -83,32 +83,32 @@ class RepairCommandTest {
     }
 
     @Test
-    void aRunIsHeldAgainstTheMeanOfTheQuietOnesAroundIt() {
-        RepairImpact disturbed =
+    void repairRunIsComparedWithMeanOfAdjacentBaselineRuns() {
+        RepairImpact impact =
                 new RepairImpact(
                         List.of(
-                                of(RepairWork.QUIET, 10),
-                                of(RepairWork.REFILL, 30),
-                                of(RepairWork.QUIET, 20),
-                                of(RepairWork.REFILL, 30),
-                                of(RepairWork.QUIET, 10),
-                                of(RepairWork.REFILL, 45),
-                                of(RepairWork.QUIET, 20)));
-        MeasuredValue ratio = disturbed.ratio(RepairWork.REFILL, RunResult::serverMicros);
+                                runOf(RepairWork.QUIET, 10),
+                                runOf(RepairWork.REFILL, 30),
+                                runOf(RepairWork.QUIET, 20),
+                                runOf(RepairWork.REFILL, 30),
+                                runOf(RepairWork.QUIET, 10),
+                                runOf(RepairWork.REFILL, 45),
+                                runOf(RepairWork.QUIET, 20)));
+        MeasuredValue ratio = impact.ratioToBaseline(RepairWork.REFILL, RunResult::serverMicros);
         assertThat(ratio).isEqualTo(new MeasuredValue(2, 2, 3));
-        MeasuredValue noise = disturbed.ratio(RepairWork.QUIET, RunResult::serverMicros);
+        MeasuredValue noise = impact.ratioToBaseline(RepairWork.QUIET, RunResult::serverMicros);
         assertThat(noise.value()).isCloseTo(2, within(1e-9));
         assertThat(noise.low()).isCloseTo(0.5, within(1e-9));
     }
 
     @Test
     void failuresAreListedByKindOnStandardError() {
-        RepairImpact.Run refill = of(RepairWork.REFILL, 30);
-        refill.result().tally().failed("no answer");
+        RepairImpact.Run refill = runOf(RepairWork.REFILL, 30);
+        refill.result().stats().recordFailure("no answer");
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
 
-        new RepairImpact(List.of(of(RepairWork.QUIET, 10), refill, of(RepairWork.QUIET, 10)))
+        new RepairImpact(List.of(runOf(RepairWork.QUIET, 10), refill, runOf(RepairWork.QUIET, 10)))
                 .print(new PrintWriter(out), new PrintWriter(err));
 
         assertThat(out.toString()).doesNotContain("no answer");
@@ -117,10 +117,10 @@ class RepairCommandTest {
                 .doesNotContain("failures of quiet");
     }
 
-    private static RepairImpact.Run of(RepairWork work, double micros) {
+    private static RepairImpact.Run runOf(RepairWork work, double micros) {
         return new RepairImpact.Run(
                 work,
                 new RunResult(work.toString(), 1, 1, new OperationStats(true), micros, Double.NaN),
-                new RepairDriver.Seen(0, 0, 0));
+                new RepairDriver.RepairActivity(0, 0, 0));
     }
 }

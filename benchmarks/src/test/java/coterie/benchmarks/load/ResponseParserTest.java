@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class ResponseParserTest {
-    private static final String VALUE =
+    private static final String READ_RESPONSE =
             """
             HTTP/1.1 200 OK\r
             Coterie-Context: AbC_-9=\r
@@ -15,8 +15,9 @@ class ResponseParserTest {
             \r
             hello\
             """;
-    private static final String WRITTEN = "HTTP/1.1 204 No Content\r\ncoterie-context:xyz\r\n\r\n";
-    private static final String CHUNKED =
+    private static final String WRITE_RESPONSE =
+            "HTTP/1.1 204 No Content\r\ncoterie-context:xyz\r\n\r\n";
+    private static final String CHUNKED_RESPONSE =
             """
             HTTP/1.1 200 OK\r
             Transfer-Encoding: chunked\r
@@ -31,72 +32,84 @@ class ResponseParserTest {
             """;
     private static final String PROBLEM_BODY =
             "{\"type\":\"urn:coterie:problem:quorum-not-met\",\"status\":503}";
-    private static final String PROBLEM =
+    private static final String ERROR_RESPONSE =
             "HTTP/1.1 503 Service Unavailable\r\nContent-Length: "
                     + PROBLEM_BODY.length()
                     + "\r\nConnection: close\r\n\r\n"
                     + PROBLEM_BODY;
-    private static final String INTERIM = "HTTP/1.1 100 Continue\r\n\r\n" + WRITTEN;
+    private static final String RESPONSE_AFTER_CONTINUE =
+            "HTTP/1.1 100 Continue\r\n\r\n" + WRITE_RESPONSE;
 
     private final ResponseParser parser = new ResponseParser();
 
     @Test
     void aResponseMayArriveSplitAnywhere() throws MalformedResponse {
-        for (String response : new String[] {VALUE, WRITTEN, CHUNKED, PROBLEM, INTERIM}) {
-            ServerResponse whole = parse(response, response.length(), response.length());
-            for (int first = 0; first <= response.length(); first++) {
-                for (int second = first; second <= response.length(); second += 3) {
-                    assertThat(parse(response, first, second)).isEqualTo(whole);
+        for (String response :
+                new String[] {
+                    READ_RESPONSE,
+                    WRITE_RESPONSE,
+                    CHUNKED_RESPONSE,
+                    ERROR_RESPONSE,
+                    RESPONSE_AFTER_CONTINUE
+                }) {
+            ServerResponse unsplit = parse(response, response.length(), response.length());
+            for (int firstSplit = 0; firstSplit <= response.length(); firstSplit++) {
+                for (int secondSplit = firstSplit;
+                        secondSplit <= response.length();
+                        secondSplit += 3) {
+                    assertThat(parse(response, firstSplit, secondSplit)).isEqualTo(unsplit);
                 }
             }
         }
     }
 
     @Test
-    void aValueHasItsLengthAndContext() throws MalformedResponse {
-        assertThat(parse(VALUE)).isEqualTo(new ServerResponse(200, 5, "AbC_-9=", null));
-        assertThat(parser.closes()).isFalse();
+    void bodyLengthAndContextAreParsed() throws MalformedResponse {
+        assertThat(parse(READ_RESPONSE)).isEqualTo(new ServerResponse(200, 5, "AbC_-9=", null));
+        assertThat(parser.closesConnection()).isFalse();
     }
 
     @Test
-    void aWriteIsAnsweredWithoutABody() throws MalformedResponse {
-        assertThat(parse(WRITTEN)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
-        assertThat(parse(INTERIM)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
+    void responseWithoutBodyIsParsed() throws MalformedResponse {
+        assertThat(parse(WRITE_RESPONSE)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
+        assertThat(parse(RESPONSE_AFTER_CONTINUE))
+                .isEqualTo(new ServerResponse(204, 0, "xyz", null));
     }
 
     @Test
-    void chunksAreCountedTogether() throws MalformedResponse {
-        assertThat(parse(CHUNKED)).isEqualTo(new ServerResponse(200, 31, null, null));
+    void chunkedBodyLengthIsSumOfChunks() throws MalformedResponse {
+        assertThat(parse(CHUNKED_RESPONSE)).isEqualTo(new ServerResponse(200, 31, null, null));
     }
 
     @Test
-    void aProblemIsNamedByItsCode() throws MalformedResponse {
-        assertThat(parse(PROBLEM).failureKind()).isEqualTo("503 quorum-not-met");
-        assertThat(parser.closes()).isTrue();
+    void failureKindIncludesProblemCode() throws MalformedResponse {
+        assertThat(parse(ERROR_RESPONSE).failureKind()).isEqualTo("503 quorum-not-met");
+        assertThat(parser.closesConnection()).isTrue();
     }
 
     @Test
-    void anErrorWithoutAProblemIsNamedByItsStatus() throws MalformedResponse {
+    void failureKindIsStatusWhenBodyHasNoProblemCode() throws MalformedResponse {
         assertThat(parse("HTTP/1.1 500 Oops\r\nContent-Length: 3\r\n\r\nbad").failureKind())
                 .isEqualTo("500");
     }
 
     @Test
-    void nothingIsTakenBeyondTheResponse() throws MalformedResponse {
-        byte[] two = bytes(VALUE + WRITTEN);
-        assertThat(parser.feed(two, 0, two.length)).isEqualTo(VALUE.length());
-        assertThat(parser.complete()).isTrue();
+    void bytesAfterResponseAreNotConsumed() throws MalformedResponse {
+        byte[] twoResponses = bytes(READ_RESPONSE + WRITE_RESPONSE);
+        assertThat(parser.feed(twoResponses, 0, twoResponses.length))
+                .isEqualTo(READ_RESPONSE.length());
+        assertThat(parser.isComplete()).isTrue();
     }
 
     @Test
-    void aConnectionServesOneResponseAfterAnother() throws MalformedResponse {
-        parse(PROBLEM);
-        assertThat(parse(WRITTEN)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
-        assertThat(parser.closes()).isFalse();
+    void resetClearsStateOfPreviousResponse() throws MalformedResponse {
+        parse(ERROR_RESPONSE);
+        assertThat(parse(WRITE_RESPONSE)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
+        assertThat(parser.closesConnection()).isFalse();
     }
 
     @Test
-    void whatIsNotHttpIsRejected() {
+    void malformedResponseIsRejected() {
         assertThatThrownBy(() -> parse("SSH-2.0-OpenSSH\r\n"))
                 .isInstanceOf(MalformedResponse.class);
         assertThatThrownBy(() -> parse("HTTP/1.1 2x0 OK\r\n"))
@@ -108,7 +121,7 @@ class ResponseParserTest {
     }
 
     @Test
-    void aLineIsReadUpToTheLimitAndNotBeyond() throws MalformedResponse {
+    void lineLongerThanLimitIsRejected() throws MalformedResponse {
         String start = "HTTP/1.1 200 OK\r\nX: ";
         String longest = "x".repeat(ResponseParser.MAX_LINE_BYTES - "X: ".length() - 1);
         assertThat(parse(start + longest + "\r\n\r\n").status()).isEqualTo(200);
@@ -120,14 +133,15 @@ class ResponseParserTest {
         return parse(response, response.length() / 2, response.length());
     }
 
-    private ServerResponse parse(String response, int first, int second) throws MalformedResponse {
+    private ServerResponse parse(String response, int firstSplit, int secondSplit)
+            throws MalformedResponse {
         byte[] bytes = bytes(response);
         parser.reset();
-        assertThat(parser.feed(bytes, 0, first)).isEqualTo(first);
-        assertThat(parser.feed(bytes, first, second)).isEqualTo(second);
-        assertThat(parser.feed(bytes, second, bytes.length)).isEqualTo(bytes.length);
-        assertThat(parser.complete()).isTrue();
-        return parser.answer();
+        assertThat(parser.feed(bytes, 0, firstSplit)).isEqualTo(firstSplit);
+        assertThat(parser.feed(bytes, firstSplit, secondSplit)).isEqualTo(secondSplit);
+        assertThat(parser.feed(bytes, secondSplit, bytes.length)).isEqualTo(bytes.length);
+        assertThat(parser.isComplete()).isTrue();
+        return parser.response();
     }
 
     private static byte[] bytes(String text) {

@@ -12,17 +12,17 @@ class ScrambledZipfianTest {
     private static final int DRAWS = 400_000;
 
     @Test
-    void theMostPopularRanksHaveTheSharesThatZipfsLawGivesThem() {
+    void frequenciesOfTopRanksFollowZipfsLaw() {
         SplittableRandom random = new SplittableRandom(7);
-        int first = 0;
-        int second = 0;
+        int firstRankCount = 0;
+        int secondRankCount = 0;
         for (int i = 0; i < DRAWS; i++) {
             long rank = ScrambledZipfian.rank(random.nextDouble());
-            first += rank == 0 ? 1 : 0;
-            second += rank == 1 ? 1 : 0;
+            firstRankCount += rank == 0 ? 1 : 0;
+            secondRankCount += rank == 1 ? 1 : 0;
         }
-        assertThat((double) first / DRAWS).isCloseTo(0.0378, within(0.001));
-        assertThat((double) second / DRAWS).isCloseTo(0.0190, within(0.001));
+        assertThat((double) firstRankCount / DRAWS).isCloseTo(0.0378, within(0.001));
+        assertThat((double) secondRankCount / DRAWS).isCloseTo(0.0190, within(0.001));
     }
 
     @Test
@@ -32,37 +32,37 @@ class ScrambledZipfianTest {
     }
 
     @Test
-    void ranksFallOnTheKeysOfTheirHash() {
-        ScrambledZipfian keys = new ScrambledZipfian(100_000);
-        assertThat(keys.keyOfRank(0))
+    void rankIsMappedToKeyByHash() {
+        ScrambledZipfian distribution = new ScrambledZipfian(100_000);
+        assertThat(distribution.keyOfRank(0))
                 .isEqualTo(Math.toIntExact(Long.remainderUnsigned(0xA8C7F832281A39C5L, 100_000)));
-        assertThat(keys.keyOfRank(1)).isNotEqualTo(keys.keyOfRank(0) + 1);
+        assertThat(distribution.keyOfRank(1)).isNotEqualTo(distribution.keyOfRank(0) + 1);
     }
 
     @Test
-    void everyKeyIsDrawnAndAFewTakeMost() {
-        KeyDistribution keys = KeyDistribution.Name.zipfian.over(KEYS);
+    void zipfianDrawsEveryKeyButFavoursPopularKeys() {
+        KeyDistribution distribution = KeyDistribution.Name.zipfian.create(KEYS);
         SplittableRandom random = new SplittableRandom(11);
-        int[] drawn = new int[KEYS];
+        int[] counts = new int[KEYS];
         for (int i = 0; i < DRAWS; i++) {
-            drawn[keys.next(random)]++;
+            counts[distribution.next(random)]++;
         }
-        Arrays.sort(drawn);
-        assertThat(drawn[0]).isPositive();
-        int hundredMostPopular = Arrays.stream(drawn, KEYS - 100, KEYS).sum();
+        Arrays.sort(counts);
+        assertThat(counts[0]).isPositive();
+        int hundredMostPopular = Arrays.stream(counts, KEYS - 100, KEYS).sum();
         assertThat(hundredMostPopular).isGreaterThan(DRAWS / 4);
     }
 
     @Test
-    void uniformKeysAreDrawnAlike() {
-        KeyDistribution keys = KeyDistribution.Name.uniform.over(KEYS);
+    void uniformDrawsKeysAboutEquallyOften() {
+        KeyDistribution distribution = KeyDistribution.Name.uniform.create(KEYS);
         SplittableRandom random = new SplittableRandom(13);
-        int[] drawn = new int[KEYS];
+        int[] counts = new int[KEYS];
         for (int i = 0; i < DRAWS; i++) {
-            drawn[keys.next(random)]++;
+            counts[distribution.next(random)]++;
         }
-        Arrays.sort(drawn);
-        assertThat(drawn[0]).isGreaterThan(DRAWS / KEYS / 2);
-        assertThat(drawn[KEYS - 1]).isLessThan(DRAWS / KEYS * 2);
+        Arrays.sort(counts);
+        assertThat(counts[0]).isGreaterThan(DRAWS / KEYS / 2);
+        assertThat(counts[KEYS - 1]).isLessThan(DRAWS / KEYS * 2);
     }
 }

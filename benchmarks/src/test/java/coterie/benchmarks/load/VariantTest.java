@@ -8,23 +8,32 @@ import org.junit.jupiter.api.Test;
 
 class VariantTest {
     private static final Variant BASE =
-            new Variant("mix A", Mix.A, KeyDistribution.Name.zipfian, 64, 0, Quorums.DEFAULTS);
+            new Variant(
+                    "mix A",
+                    Mix.A,
+                    KeyDistribution.Name.zipfian,
+                    64,
+                    0,
+                    ConsistencySettings.DEFAULTS);
 
     @Test
     void withoutAComparisonThereIsOneVariant() {
-        assertThat(BASE.compared(List.of())).containsExactly(BASE);
+        assertThat(BASE.variantsFor(List.of())).containsExactly(BASE);
     }
 
     @Test
-    void eachTextIsAVariantOnTopOfTheOtherSettings() {
+    void eachOverrideCreatesVariantFromBaseSettings() {
         List<Variant> variants =
-                BASE.compared(
+                BASE.variantsFor(
                         List.of("w=1", "w=3,r=1,mix=W,clients=8,rate=100,distribution=uniform"));
         assertThat(variants).extracting(Variant::name).first().isEqualTo("w=1");
         assertThat(variants.getFirst().quorums().headers(ClientOperation.Kind.WRITE))
                 .isEqualTo("Coterie-W: 1\r\n");
         assertThat(variants.getFirst().mix()).isEqualTo(Mix.A);
-        Quorums both = Quorums.DEFAULTS.with(Quorums.Setting.w, "3").with(Quorums.Setting.r, "1");
+        ConsistencySettings expectedQuorums =
+                ConsistencySettings.DEFAULTS
+                        .with(ConsistencySettings.Setting.w, "3")
+                        .with(ConsistencySettings.Setting.r, "1");
         assertThat(variants.getLast())
                 .isEqualTo(
                         new Variant(
@@ -33,16 +42,16 @@ class VariantTest {
                                 KeyDistribution.Name.uniform,
                                 8,
                                 100,
-                                both));
+                                expectedQuorums));
     }
 
     @Test
-    void readsAreNotSentWhatWritesAskForAndTheOtherWayRound() {
-        Quorums quorums =
-                Quorums.DEFAULTS
-                        .with(Quorums.Setting.n, "3")
-                        .with(Quorums.Setting.r, "2")
-                        .with(Quorums.Setting.w, "all");
+    void readsOmitWriteQuorumHeaderAndWritesOmitReadQuorumHeader() {
+        ConsistencySettings quorums =
+                ConsistencySettings.DEFAULTS
+                        .with(ConsistencySettings.Setting.n, "3")
+                        .with(ConsistencySettings.Setting.r, "2")
+                        .with(ConsistencySettings.Setting.w, "all");
         assertThat(quorums.headers(ClientOperation.Kind.READ))
                 .isEqualTo("Coterie-N: 3\r\nCoterie-R: 2\r\n");
         assertThat(quorums.headers(ClientOperation.Kind.WRITE))
@@ -50,10 +59,10 @@ class VariantTest {
     }
 
     @Test
-    void whatIsNotASettingIsRejectedByName() {
-        assertThatThrownBy(() -> BASE.compared(List.of("colour=red")))
+    void invalidOverrideIsRejectedAndQuotedInMessage() {
+        assertThatThrownBy(() -> BASE.variantsFor(List.of("colour=red")))
                 .hasMessageContaining("'colour'");
-        assertThatThrownBy(() -> BASE.compared(List.of("w"))).hasMessageContaining("'w'");
-        assertThatThrownBy(() -> BASE.compared(List.of("clients=0"))).hasMessageContaining("0");
+        assertThatThrownBy(() -> BASE.variantsFor(List.of("w"))).hasMessageContaining("'w'");
+        assertThatThrownBy(() -> BASE.variantsFor(List.of("clients=0"))).hasMessageContaining("0");
     }
 }

@@ -23,53 +23,50 @@ class ClientCodecsTest {
     private static final ClientOperation READ = ClientOperation.read(1);
     private static final ClientOperation WRITE = ClientOperation.write(1, null);
 
-    private static void answers(
-            WireProtocol.ClientCodec conversation,
-            ClientOperation operation,
-            String said,
-            int status)
+    private static void assertDecodedStatus(
+            WireProtocol.ClientCodec codec, ClientOperation operation, String response, int status)
             throws IOException {
-        byte[] bytes = said.getBytes(ISO_8859_1);
-        for (int cut = 0; cut < bytes.length; cut++) {
-            conversation.encode(operation, ByteBuffer.allocate(1_024));
-            assertThat(conversation.decode(ByteBuffer.wrap(bytes, 0, cut))).isNull();
-            assertThat(conversation.decode(ByteBuffer.wrap(bytes, cut, bytes.length - cut)))
+        byte[] bytes = response.getBytes(ISO_8859_1);
+        for (int split = 0; split < bytes.length; split++) {
+            codec.encode(operation, ByteBuffer.allocate(1_024));
+            assertThat(codec.decode(ByteBuffer.wrap(bytes, 0, split))).isNull();
+            assertThat(codec.decode(ByteBuffer.wrap(bytes, split, bytes.length - split)))
                     .extracting(ServerResponse::status)
                     .isEqualTo(status);
         }
     }
 
     @Test
-    void redisHasWrittenOnceAReplicaHas() throws IOException {
+    void redisWriteSucceedsOnlyWhenReplicaAcknowledges() throws IOException {
         RespClientCodec redis = new RespClientCodec(VALUES);
-        answers(redis, READ, "$100\r\n" + VALUE + "\r\n", 200);
-        answers(redis, READ, "$-1\r\n", 404);
-        answers(redis, WRITE, "+OK\r\n:2\r\n", 204);
-        answers(redis, WRITE, "+OK\r\n:0\r\n", 503);
+        assertDecodedStatus(redis, READ, "$100\r\n" + VALUE + "\r\n", 200);
+        assertDecodedStatus(redis, READ, "$-1\r\n", 404);
+        assertDecodedStatus(redis, WRITE, "+OK\r\n:2\r\n", 204);
+        assertDecodedStatus(redis, WRITE, "+OK\r\n:0\r\n", 503);
     }
 
     @Test
-    void etcdHasAnsweredOnceItsTrailersFollowAMessage() throws IOException {
+    void etcdRequestFailsWhenTrailersArriveWithoutMessage() throws IOException {
         GrpcClientCodec etcd = new GrpcClientCodec(VALUES);
         String trailers = "\0\0\0\1\5\0\0\0\1";
         String empty = "\0\0\5\0\0\0\0\0\1xxxxx" + trailers;
-        answers(etcd, READ, "\0\0\151\0\0\0\0\0\1xxxxx" + VALUE + trailers, 200);
-        answers(etcd, READ, empty, 404);
-        answers(etcd, WRITE, empty, 204);
-        answers(etcd, WRITE, trailers, 503);
+        assertDecodedStatus(etcd, READ, "\0\0\151\0\0\0\0\0\1xxxxx" + VALUE + trailers, 200);
+        assertDecodedStatus(etcd, READ, empty, 404);
+        assertDecodedStatus(etcd, WRITE, empty, 204);
+        assertDecodedStatus(etcd, WRITE, trailers, 503);
     }
 
     @Test
-    void cassandraHasFailedWhereItSendsAnError() throws IOException {
+    void cassandraRequestFailsOnErrorFrame() throws IOException {
         CqlClientCodec cassandra =
                 new CqlClientCodec(
                         VALUES,
                         new CqlClientCodec.Statements(
                                 ByteBuffer.allocate(2), ByteBuffer.allocate(2)));
         String empty = "\204\0\0\0\10\0\0\0\4xxxx";
-        answers(cassandra, READ, "\204\0\0\0\10\0\0\0\150xxxx" + VALUE, 200);
-        answers(cassandra, READ, empty, 404);
-        answers(cassandra, WRITE, empty, 204);
-        answers(cassandra, WRITE, "\204\0\0\0\0\0\0\0\4xxxx", 503);
+        assertDecodedStatus(cassandra, READ, "\204\0\0\0\10\0\0\0\150xxxx" + VALUE, 200);
+        assertDecodedStatus(cassandra, READ, empty, 404);
+        assertDecodedStatus(cassandra, WRITE, empty, 204);
+        assertDecodedStatus(cassandra, WRITE, "\204\0\0\0\0\0\0\0\4xxxx", 503);
     }
 }

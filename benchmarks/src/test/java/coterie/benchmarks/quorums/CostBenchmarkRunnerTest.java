@@ -19,25 +19,25 @@ class CostBenchmarkRunnerTest {
     private final StringWriter out = new StringWriter();
 
     @Test
-    void everyRequestOfAPartHasItsPrice() throws RunnerException {
-        CostBenchmarkRunner.Extent moment =
-                new CostBenchmarkRunner.Extent(
+    void everyCaseOfSectionIsMeasured() throws RunnerException {
+        CostBenchmarkRunner.RunSettings briefRun =
+                new CostBenchmarkRunner.RunSettings(
                         1, 2, 1, Duration.ofMillis(10), Duration.ofMillis(1), Duration.ZERO);
-        CostBenchmarkRunner.Part part =
-                new CostBenchmarkRunner.Part(
+        CostBenchmarkRunner.Section section =
+                new CostBenchmarkRunner.Section(
                         new ClusterSetup(3, LatencyProfile.LNKD_SSD, NodeCondition.SLOW, true),
                         Quorum.Kind.STRICT);
-        Map<CostCase, Runs<RequestCost>> prices =
+        Map<CostCase, Runs<RequestCost>> costs =
                 new CostBenchmarkRunner(
-                                moment, new ProgressPrinter(new PrintWriter(new StringWriter())))
-                        .measure(List.of(part));
-        assertThat(prices).containsOnlyKeys(part.cases()).hasSize(14);
-        assertThat(prices.values())
-                .allSatisfy(price -> {
-                    assertThat(price.median(RequestCost::perSecond)).isPositive();
-                    assertThat(price.median(RequestCost::failedShare)).isZero();
+                                briefRun, new ProgressPrinter(new PrintWriter(new StringWriter())))
+                        .measure(List.of(section));
+        assertThat(costs).containsOnlyKeys(section.cases()).hasSize(14);
+        assertThat(costs.values())
+                .allSatisfy(cost -> {
+                    assertThat(cost.median(RequestCost::perSecond)).isPositive();
+                    assertThat(cost.median(RequestCost::failedShare)).isZero();
                 });
-        new CostTable(List.of(part), prices).markdown(new PrintWriter(out));
+        new CostTable(List.of(section), costs).markdown(new PrintWriter(out));
         assertThat(out.toString())
                 .contains("**3 nodes, links LNKD-SSD, slow, sync, strict**")
                 .contains(
@@ -51,31 +51,32 @@ class CostBenchmarkRunnerTest {
 
     @Test
     void aSettingOfFiveReplicasIsMeasuredWithFiveNodes() {
-        CostBenchmarkRunner.Part five =
-                new CostBenchmarkRunner.Part(
+        CostBenchmarkRunner.Section section =
+                new CostBenchmarkRunner.Section(
                         new ClusterSetup(5, LatencyProfile.NONE, NodeCondition.QUIET, true),
                         Quorum.Kind.STRICT);
-        assertThat(five.cases()).extracting(CostCase::need).containsOnly(new QuorumSize(5, 3));
+        assertThat(section.cases())
+                .extracting(CostCase::quorumSize)
+                .containsOnly(new QuorumSize(5, 3));
     }
 
     @Test
-    void aFigureIsTheMedianOfItsRunsWithTheirSpread() {
-        Runs<RequestCost> price =
-                new Runs<>(List.of(run(100, 3), run(80, 5), run(110, Double.NaN)));
-        assertThat(price.median(RequestCost::perSecond)).isEqualTo(100);
-        assertThat(price.spread(RequestCost::perSecond)).isEqualTo(.3);
-        assertThat(price.strictMedian(RequestCost::p999)).isNaN();
+    void runsReportMedianAndSpread() {
+        Runs<RequestCost> cost = new Runs<>(List.of(run(100, 3), run(80, 5), run(110, Double.NaN)));
+        assertThat(cost.median(RequestCost::perSecond)).isEqualTo(100);
+        assertThat(cost.spread(RequestCost::perSecond)).isEqualTo(.3);
+        assertThat(cost.medianIfAllMeasured(RequestCost::p999)).isNaN();
     }
 
     @Test
-    void whatNeverSucceededHasNoPrice() {
-        CostBenchmarkRunner.Part part =
-                new CostBenchmarkRunner.Part(
+    void tableOmitsLatencyWhenAllRequestsFailed() {
+        CostBenchmarkRunner.Section section =
+                new CostBenchmarkRunner.Section(
                         new ClusterSetup(5, LatencyProfile.NONE, NodeCondition.DEAD, true),
                         Quorum.Kind.STRICT);
-        Runs<RequestCost> price = new Runs<>(List.of(new RequestCost(0, 1, 10, 1, 1, 1)));
-        Map<CostCase, Runs<RequestCost>> prices = Map.of(part.cases().getFirst(), price);
-        new CostTable(List.of(part), prices).markdown(new PrintWriter(out));
+        Runs<RequestCost> cost = new Runs<>(List.of(new RequestCost(0, 1, 10, 1, 1, 1)));
+        Map<CostCase, Runs<RequestCost>> costs = Map.of(section.cases().getFirst(), cost);
+        new CostTable(List.of(section), costs).markdown(new PrintWriter(out));
         assertThat(out.toString()).contains("| 5,3,3 | yes | 0 | | | all |");
     }
 

@@ -17,45 +17,47 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class CostChartsTest {
-    private static final CostBenchmarkRunner.Part USUAL = part(3, NodeCondition.QUIET);
-    private static final CostBenchmarkRunner.Part FIVE = part(5, NodeCondition.QUIET);
-    private static final CostBenchmarkRunner.Part DEAD = part(3, NodeCondition.DEAD);
+    private static final CostBenchmarkRunner.Section THREE_NODES = section(3, NodeCondition.QUIET);
+    private static final CostBenchmarkRunner.Section FIVE_NODES = section(5, NodeCondition.QUIET);
+    private static final CostBenchmarkRunner.Section ONE_NODE_DEAD = section(3, NodeCondition.DEAD);
 
-    private final List<CostBenchmarkRunner.Part> parts = List.of(USUAL, FIVE, DEAD);
+    private final List<CostBenchmarkRunner.Section> sections =
+            List.of(THREE_NODES, FIVE_NODES, ONE_NODE_DEAD);
 
     @Test
-    void everySettingHasItsGroupAndThoseThatOverlapAreMarked() {
-        BarChart chart = bars("throughput");
+    void everySettingHasBarGroupAndOverlappingQuorumsAreMarked() {
+        BarChart chart = barChart("throughput");
 
         assertThat(chart.groups())
-                .hasSize(QuorumSetting.LISTED.size())
+                .hasSize(QuorumSetting.COST_TABLE_SETTINGS.size())
                 .contains("3,1,1", "3,2,2\nW+R>N", "5,3,3\nW+R>N");
         assertThat(chart.bars()).extracting(BarSeries::label).containsExactly("reads", "writes");
-        assertThat(chart.bars().getFirst().readings())
-                .containsOnly(new MeasuredValue(100, 80, 110));
+        assertThat(chart.bars().getFirst().values()).containsOnly(new MeasuredValue(100, 80, 110));
     }
 
     @Test
-    void circumstancesAreComparedForOneSettingAndWhatAllFailedIsLeftOut() {
-        BarChart chart = bars("circumstances");
+    void conditionsChartOmitsCaseWhoseRequestsAllFailed() {
+        BarChart chart = barChart("circumstances");
 
         assertThat(chart.groups()).containsExactly("quiet\nsync, strict", "dead\nsync, strict");
         BarSeries writes = chart.bars().getLast();
-        assertThat(writes.readings().getFirst().value()).isEqualTo(2);
-        assertThat(writes.readings().getLast().value()).isNaN();
+        assertThat(writes.values().getFirst().value()).isEqualTo(2);
+        assertThat(writes.values().getLast().value()).isNaN();
     }
 
     @Test
-    void thereIsNothingToCompareInOnePart() {
-        assertThat(new CostCharts(List.of(USUAL), prices()).all())
+    void singleSectionHasNoConditionsChart() {
+        assertThat(new CostCharts(List.of(THREE_NODES), costs()).all())
                 .containsOnlyKeys("throughput", "latency");
     }
 
     @Test
-    void freshnessIsShownBesideEachModelWhereTimesWereMeasured() {
-        double[] one = {1};
-        StalenessResult measured = staleness(new WarsSamples(one, one, one, one, one));
-        StalenessResult unmeasured = staleness(new WarsSamples(one, one, one, one, new double[0]));
+    void stalenessChartShowsPredictionOnlyWhenLatenciesWereMeasured() {
+        double[] samples = {1};
+        StalenessResult measured =
+                staleness(new WarsSamples(samples, samples, samples, samples, samples));
+        StalenessResult unmeasured =
+                staleness(new WarsSamples(samples, samples, samples, samples, new double[0]));
 
         Map<String, Chart> charts = new StalenessCharts(List.of(measured), 1).all();
 
@@ -71,10 +73,10 @@ class CostChartsTest {
         return ((LineChart) Objects.requireNonNull(charts.get("ymmr"))).series();
     }
 
-    private static StalenessResult staleness(WarsSamples times) {
+    private static StalenessResult staleness(WarsSamples latencies) {
         return new StalenessResult(
                 new ClusterSetup(3, LatencyProfile.YMMR, NodeCondition.QUIET, true),
-                times,
+                latencies,
                 List.of(
                         new StalenessResult.Series(
                                 new QuorumSetting(3, 1, 1),
@@ -83,29 +85,31 @@ class CostChartsTest {
                                         new StalenessResult.Point(9, 400, 0)))));
     }
 
-    private static CostBenchmarkRunner.Part part(int nodes, NodeCondition fault) {
-        return new CostBenchmarkRunner.Part(
+    private static CostBenchmarkRunner.Section section(int nodes, NodeCondition fault) {
+        return new CostBenchmarkRunner.Section(
                 new ClusterSetup(nodes, LatencyProfile.NONE, fault, true), Quorum.Kind.STRICT);
     }
 
-    private BarChart bars(String name) {
-        Map<String, Chart> charts = new CostCharts(parts, prices()).all();
+    private BarChart barChart(String name) {
+        Map<String, Chart> charts = new CostCharts(sections, costs()).all();
         return (BarChart) Objects.requireNonNull(charts.get(name));
     }
 
-    private Map<CostCase, Runs<RequestCost>> prices() {
-        Map<CostCase, Runs<RequestCost>> prices = new HashMap<>();
-        for (CostBenchmarkRunner.Part part : parts) {
-            boolean fails = part.equals(DEAD);
-            for (CostCase one : part.cases()) {
-                boolean isWrite = one.request() == CostCase.Request.WRITE;
-                prices.put(one, fails && isWrite ? new Runs<>(List.of(run(0))) : price());
+    private Map<CostCase, Runs<RequestCost>> costs() {
+        Map<CostCase, Runs<RequestCost>> costs = new HashMap<>();
+        for (CostBenchmarkRunner.Section section : sections) {
+            boolean fails = section.equals(ONE_NODE_DEAD);
+            for (CostCase costCase : section.cases()) {
+                boolean isWrite = costCase.request() == CostCase.Request.WRITE;
+                costs.put(
+                        costCase,
+                        fails && isWrite ? new Runs<>(List.of(run(0))) : successfulRuns());
             }
         }
-        return prices;
+        return costs;
     }
 
-    private static Runs<RequestCost> price() {
+    private static Runs<RequestCost> successfulRuns() {
         return new Runs<>(List.of(run(100), run(80), run(110)));
     }
 

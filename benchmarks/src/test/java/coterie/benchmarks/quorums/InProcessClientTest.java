@@ -14,49 +14,53 @@ import org.junit.jupiter.api.Test;
 
 @Tag("ci")
 class InProcessClientTest {
-    private static final QuorumSize TWO = new QuorumSize(3, 2);
-    private static final QuorumSize ALL = new QuorumSize(3, 3);
+    private static final QuorumSize TWO_OF_THREE = new QuorumSize(3, 2);
+    private static final QuorumSize THREE_OF_THREE = new QuorumSize(3, 3);
     private static final int WRITES = 12;
 
     @Test
-    void writesThatFailLeaveNoSiblingsToOtherNeeds() throws Exception {
-        ClusterSetup shape = new ClusterSetup(3, LatencyProfile.NONE, NodeCondition.DEAD, false);
+    void failedWritesLeaveNoSiblingsOnKeysOfOtherQuorumSizes() throws Exception {
+        ClusterSetup setup = new ClusterSetup(3, LatencyProfile.NONE, NodeCondition.DEAD, false);
         try (InProcessCluster cluster =
-                InProcessCluster.start(shape, List.of(TWO, ALL), 1, LinkObserver.UNHEEDED)) {
+                InProcessCluster.start(
+                        setup, List.of(TWO_OF_THREE, THREE_OF_THREE), 1, LinkObserver.NONE)) {
             InProcessClient client = new InProcessClient(cluster, 0, 1);
             for (int i = 0; i < WRITES; i++) {
-                assertThat(client.write(ALL, Quorum.Kind.SLOPPY)).isFalse();
-                assertThat(client.write(TWO, Quorum.Kind.SLOPPY)).isTrue();
+                assertThat(client.write(THREE_OF_THREE, Quorum.Kind.SLOPPY)).isFalse();
+                assertThat(client.write(TWO_OF_THREE, Quorum.Kind.SLOPPY)).isTrue();
             }
-            assertThat(versions(cluster, ALL)).isGreaterThan(1);
-            assertThat(versions(cluster, TWO)).isOne();
+            assertThat(siblingCount(cluster, THREE_OF_THREE)).isGreaterThan(1);
+            assertThat(siblingCount(cluster, TWO_OF_THREE)).isOne();
 
             QuorumSetting majority = new QuorumSetting(3, 2, 2);
             assertThat(client.readBack(majority)).isEqualTo(Freshness.FRESH);
             assertThat(client.readBack(new QuorumSetting(3, 3, 2))).isEqualTo(Freshness.FAILED);
 
             // Another key's later version stands for a write that the replicas have not received.
-            assertThat(client.write(ALL, Quorum.Kind.SLOPPY)).isFalse();
-            cluster.keyspace().context(TWO, 0, read(cluster, ALL).siblings().context());
+            assertThat(client.write(THREE_OF_THREE, Quorum.Kind.SLOPPY)).isFalse();
+            cluster.keyspace()
+                    .setContext(
+                            TWO_OF_THREE, 0, read(cluster, THREE_OF_THREE).siblings().context());
             assertThat(client.readBack(majority)).isEqualTo(Freshness.STALE);
         }
     }
 
-    private static int versions(InProcessCluster cluster, QuorumSize need) throws Exception {
-        return read(cluster, need).siblings().values().size();
+    private static int siblingCount(InProcessCluster cluster, QuorumSize quorumSize)
+            throws Exception {
+        return read(cluster, quorumSize).siblings().values().size();
     }
 
-    private static ReadOutcome.Read read(InProcessCluster cluster, QuorumSize need)
+    private static ReadOutcome.Read read(InProcessCluster cluster, QuorumSize quorumSize)
             throws Exception {
         CompletableFuture<ReadOutcome> read = new CompletableFuture<>();
-        cluster.entries()
+        cluster.entryNodes()
                 .getFirst()
                 .store()
                 .get(
                         new GetRequest(
-                                cluster.keyspace().key(need, 0),
+                                cluster.keyspace().key(quorumSize, 0),
                                 null,
-                                need.n(),
+                                quorumSize.n(),
                                 new ReplicaCount.Exactly(2),
                                 Quorum.Kind.SLOPPY,
                                 2_000_000_000L),

@@ -16,30 +16,34 @@ import org.junit.jupiter.api.io.TempDir;
 
 class QuorumResultsTest {
 
-    private static final QuorumSetting WEAK = new QuorumSetting(3, 1, 1);
+    private static final QuorumSetting READ_ONE_WRITE_ONE = new QuorumSetting(3, 1, 1);
     private static final QuorumSetting WRITE_ALL = new QuorumSetting(3, 1, 3);
 
     @Test
-    void failedRequestsAreNotThroughput() {
-        QuorumResults results = results(writes(1000, 250, 750), writes(9000, 0, 9000));
+    void throughputExcludesFailedRequests() {
+        QuorumResults results = results(writeRun(1000, 250, 750), writeRun(9000, 0, 9000));
 
-        assertThat(figure(results, WEAK, QuorumMetric.WRITES_PER_SECOND))
+        assertThat(measurement(results, READ_ONE_WRITE_ONE, QuorumMetric.WRITES_PER_SECOND))
                 .isEqualTo(new MeasuredValue(125, 0, 250));
     }
 
     @Test
     void oneRunHasNoErrorBar() {
-        assertThat(markdown(results(writes(12_345, 1, 0))))
+        assertThat(markdown(results(writeRun(12_345, 1, 0))))
                 .contains("| N = 3, write, W = 1 | 12,000 | – |");
     }
 
     @Test
-    void settingsShareTheLatenciesOfTheirRButNotTheirStaleReads() {
-        QuorumResults results = results(paced(WEAK, 1500, 25), paced(WRITE_ALL, 1500, 0));
+    void settingsWithSameReadQuorumShareReadLatenciesButNotStaleReads() {
+        QuorumResults results =
+                results(pacedRun(READ_ONE_WRITE_ONE, 1500, 25), pacedRun(WRITE_ALL, 1500, 0));
 
-        assertThat(figure(results, WEAK, QuorumMetric.READ_P999_MS).value()).isBetween(2.0, 2.02);
-        assertThat(figure(results, WEAK, QuorumMetric.WRITE_P99_MS).value()).isBetween(2.0, 2.02);
-        assertThat(figure(results, WEAK, QuorumMetric.WRITE_P999_MS).value()).isNaN();
+        assertThat(measurement(results, READ_ONE_WRITE_ONE, QuorumMetric.READ_P999_MS).value())
+                .isBetween(2.0, 2.02);
+        assertThat(measurement(results, READ_ONE_WRITE_ONE, QuorumMetric.WRITE_P99_MS).value())
+                .isBetween(2.0, 2.02);
+        assertThat(measurement(results, READ_ONE_WRITE_ONE, QuorumMetric.WRITE_P999_MS).value())
+                .isNaN();
         assertThat(markdown(results))
                 .contains(
                         "| 3 | 1 | 1 | no | 2, 2 | 25% |", "| 3 | 1 | 3 | yes | 2, 0 | 0 of 100 |");
@@ -47,7 +51,8 @@ class QuorumResultsTest {
 
     @Test
     void savedResultsGiveTheSameTablesAndChart(@TempDir Path directory) throws IOException {
-        QuorumResults results = results(paced(WEAK, 10, 25), paced(WEAK, 10, 30));
+        QuorumResults results =
+                results(pacedRun(READ_ONE_WRITE_ONE, 10, 25), pacedRun(READ_ONE_WRITE_ONE, 10, 30));
         StringWriter csv = new StringWriter();
         results.csv(new PrintWriter(csv));
         Path file = Files.writeString(directory.resolve("quorums.csv"), csv.toString());
@@ -62,27 +67,28 @@ class QuorumResultsTest {
                 .doesNotContain("NaN");
     }
 
-    private static QuorumRun writes(double score, long succeeded, long failed) {
-        QuorumCase subject = new QuorumCase(Scenario.LOOPBACK, WEAK, QuorumWorkload.WRITE);
-        Histogram none = QuorumRun.emptyHistogram();
-        return new QuorumRun(subject, score, succeeded, failed, 0, 0, none, none);
+    private static QuorumRun writeRun(double score, long succeeded, long failed) {
+        QuorumCase quorumCase =
+                new QuorumCase(Scenario.LOOPBACK, READ_ONE_WRITE_ONE, QuorumWorkload.WRITE);
+        Histogram empty = QuorumRun.emptyHistogram();
+        return new QuorumRun(quorumCase, score, succeeded, failed, 0, 0, empty, empty);
     }
 
-    private static QuorumRun paced(QuorumSetting setting, long samples, long stale) {
-        QuorumCase subject = new QuorumCase(Scenario.LOOPBACK, setting, QuorumWorkload.PACED);
+    private static QuorumRun pacedRun(QuorumSetting setting, long samples, long stale) {
+        QuorumCase quorumCase = new QuorumCase(Scenario.LOOPBACK, setting, QuorumWorkload.PACED);
         Histogram nanos = QuorumRun.emptyHistogram();
         nanos.recordValueWithCount(2_000_000, samples);
-        return new QuorumRun(subject, 1, 2 * samples, 0, 100 - stale, stale, nanos, nanos);
+        return new QuorumRun(quorumCase, 1, 2 * samples, 0, 100 - stale, stale, nanos, nanos);
     }
 
     private static QuorumResults results(QuorumRun... runs) {
         return QuorumResults.of(
-                List.of(Scenario.LOOPBACK), List.of(WEAK, WRITE_ALL), List.of(runs));
+                List.of(Scenario.LOOPBACK), List.of(READ_ONE_WRITE_ONE, WRITE_ALL), List.of(runs));
     }
 
-    private static MeasuredValue figure(
+    private static MeasuredValue measurement(
             QuorumResults results, QuorumSetting setting, QuorumMetric metric) {
-        return results.get(Scenario.LOOPBACK, setting, metric).figure();
+        return results.get(Scenario.LOOPBACK, setting, metric).measurement();
     }
 
     private static String markdown(QuorumResults results) {

@@ -41,13 +41,17 @@ class QuorumsCommandTest {
     }
 
     @Test
-    void everyRoundVisitsEverySettingInAnotherOrder() {
+    void everyRoundVisitsAllSettingsInDifferentOrder() {
         List<QuorumSetting> visited =
-                new QuorumSchedule(List.of(Scenario.LOOPBACK), QuorumSetting.COMPARED, 2, 10)
+                new QuorumSchedule(
+                                List.of(Scenario.LOOPBACK),
+                                QuorumSetting.COMPARISON_SETTINGS,
+                                2,
+                                10)
                         .steps(0).stream()
                                 .filter(QuorumSchedule.Step::isMeasured)
-                                .map(QuorumSchedule.Step::subject)
-                                .filter(one -> one.workload() == QuorumWorkload.PACED)
+                                .map(QuorumSchedule.Step::quorumCase)
+                                .filter(quorumCase -> quorumCase.workload() == QuorumWorkload.PACED)
                                 .map(QuorumCase::setting)
                                 .filter(setting -> setting.n() == 3)
                                 .toList();

@@ -18,7 +18,7 @@ class ReportCommandTest {
     private final StringWriter err = new StringWriter();
 
     @Test
-    void thePlanNamesEveryPartAndItsCommandAndMeasuresNothing() {
+    void planListsBenchmarksAndCommandsWithoutRunningThem() {
         assertThat(report("--plan")).isZero();
 
         assertThat(err.toString())
@@ -29,7 +29,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void onlyTheChosenPartsAreMeasured() {
+    void onlyOptionSelectsBenchmarks() {
         assertThat(report("--plan", "--short", "--only=prices,parts")).isZero();
 
         assertThat(err.toString())
@@ -38,7 +38,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void aPartThatDoesNotExistIsRejected() {
+    void unknownBenchmarkIsRejected() {
         assertThat(report("--only=price")).isEqualTo(2);
 
         assertThat(err.toString()).contains("--only 'price' is not one of [prices, staleness,");
@@ -46,12 +46,15 @@ class ReportCommandTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void everyPartsCommandIsOneThatTheCommandLineKnows(boolean isShort) {
+    void commandOfEveryBenchmarkParses(boolean isShort) {
         CommandLine bench = new CommandLine(new BenchCommand());
-        for (ReportEntry chapter : ReportEntry.all(isShort)) {
-            List<String> words = chapter.command("docs/benchmarks");
+        for (ReportEntry entry : ReportEntry.all(isShort)) {
+            List<String> arguments = entry.command("docs/benchmarks");
             assertThat(
-                            bench.parseArgs(words.subList(1, words.size()).toArray(String[]::new))
+                            bench.parseArgs(
+                                            arguments
+                                                    .subList(1, arguments.size())
+                                                    .toArray(String[]::new))
                                     .errors())
                     .isEmpty();
         }
@@ -59,9 +62,9 @@ class ReportCommandTest {
 
     private int report(String... options) {
         CommandLine command = new CommandLine(new ReportCommand()).setErr(new PrintWriter(err));
-        String[] words = new String[options.length + 1];
-        words[0] = "--output=" + directory;
-        System.arraycopy(options, 0, words, 1, options.length);
-        return command.execute(words);
+        String[] arguments = new String[options.length + 1];
+        arguments[0] = "--output=" + directory;
+        System.arraycopy(options, 0, arguments, 1, options.length);
+        return command.execute(arguments);
     }
 }

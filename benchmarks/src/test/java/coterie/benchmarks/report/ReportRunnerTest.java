@@ -20,19 +20,19 @@ class ReportRunnerTest {
     @TempDir private Path directory;
     private final StringWriter err = new StringWriter();
     private final List<List<String>> launched = new ArrayList<>();
-    private final List<ReportEntry> chapters =
-            List.of(chapter("prices"), chapter("parts"), chapter("growth"));
+    private final List<ReportEntry> entries =
+            List.of(entry("prices"), entry("parts"), entry("growth"));
 
     @Test
-    void everyChapterIsMeasuredByItsCommandAndThePageLeadsToIt() throws Exception {
-        ReportRunner report = report(COMMIT);
+    void everyBenchmarkIsRunAndLinkedFromIndex() throws Exception {
+        ReportRunner runner = runner(COMMIT);
 
-        List<String> failed = report.measure(chapters, chapters);
+        List<String> failed = runner.measure(entries, entries);
 
         assertThat(failed).isEmpty();
         assertThat(launched).first().isEqualTo(List.of("bench", "prices", "--output=" + directory));
         assertThat(launched).hasSize(3);
-        assertThat(page())
+        assertThat(indexPage())
                 .contains(
                         "- commit: " + COMMIT + "\n",
                         "- machine: 2 cores (such)\n",
@@ -46,18 +46,19 @@ class ReportRunnerTest {
     }
 
     @Test
-    void whatWasMeasuredAtThisCommitIsNotMeasuredAgain() throws Exception {
-        report(COMMIT).measure(chapters.subList(0, 2), chapters);
+    void resultsOfSameCommitAreReused() throws Exception {
+        runner(COMMIT).measure(entries.subList(0, 2), entries);
 
-        assertThat(report(COMMIT).missing(chapters)).containsExactly(chapters.getLast());
-        assertThat(report("abcdef012345").missing(chapters)).isEqualTo(chapters);
-        assertThat(page()).contains("| Of growth | not measured | | | |");
+        assertThat(runner(COMMIT).entriesWithoutResults(entries))
+                .containsExactly(entries.getLast());
+        assertThat(runner("abcdef012345").entriesWithoutResults(entries)).isEqualTo(entries);
+        assertThat(indexPage()).contains("| Of growth | not measured | | | |");
     }
 
     @Test
-    void aChapterOfAnotherCommandIsMeasuredAnew() throws Exception {
-        report(COMMIT).measure(chapters, chapters);
-        ReportEntry longer =
+    void benchmarkRunsAgainWhenItsCommandChanges() throws Exception {
+        runner(COMMIT).measure(entries, entries);
+        ReportEntry changedEntry =
                 new ReportEntry(
                         "prices",
                         "Of prices",
@@ -65,64 +66,65 @@ class ReportRunnerTest {
                         List.of("bench", "prices", "--runs=9"),
                         Duration.ZERO);
 
-        assertThat(report(COMMIT).missing(List.of(longer))).containsExactly(longer);
+        assertThat(runner(COMMIT).entriesWithoutResults(List.of(changedEntry)))
+                .containsExactly(changedEntry);
     }
 
     @Test
-    void sourcesThatDifferFromTheirCommitAreAlwaysMeasuredAnew() throws Exception {
-        ReportRunner report = report(COMMIT + "-dirty");
-        report.measure(chapters, chapters);
+    void resultsOfDirtyCommitAreNeverReused() throws Exception {
+        ReportRunner runner = runner(COMMIT + "-dirty");
+        runner.measure(entries, entries);
 
-        assertThat(report.missing(chapters)).isEqualTo(chapters);
-        assertThat(page())
+        assertThat(runner.entriesWithoutResults(entries)).isEqualTo(entries);
+        assertThat(indexPage())
                 .contains(
                         "- commit: " + COMMIT + "-dirty",
                         "the sources were not those of any commit");
     }
 
     @Test
-    void aChapterThatFailsIsNamedAndTheOthersAreMeasured() throws Exception {
+    void failedBenchmarkIsReportedAndOthersStillRun() throws Exception {
         ReportRunner.Launcher failing =
-                arguments -> arguments.contains("parts") ? 3 : write(arguments, COMMIT);
+                arguments -> arguments.contains("parts") ? 3 : writeResults(arguments, COMMIT);
 
-        List<String> failed = report(COMMIT, failing).measure(chapters, chapters);
+        List<String> failed = runner(COMMIT, failing).measure(entries, entries);
 
         assertThat(failed).containsExactly("parts");
-        assertThat(page()).contains("| Of parts | not measured |", "[Of growth](growth.md)");
+        assertThat(indexPage()).contains("| Of parts | not measured |", "[Of growth](growth.md)");
         assertThat(err.toString()).contains("parts FAILED (exit status 3)");
     }
 
     @Test
-    void aChapterHasFailedIfTheSourcesMovedOnMeanwhile() throws Exception {
-        ReportRunner.Launcher moved = arguments -> write(arguments, "abcdef012345");
+    void benchmarkFailsWhenCommitChangesDuringRun() throws Exception {
+        ReportRunner.Launcher atOtherCommit = arguments -> writeResults(arguments, "abcdef012345");
 
-        assertThat(report(COMMIT, moved).measure(chapters, chapters)).hasSize(3);
+        assertThat(runner(COMMIT, atOtherCommit).measure(entries, entries)).hasSize(3);
         assertThat(err.toString()).contains("prices FAILED (nothing of this commit)");
     }
 
     @Test
-    void aChapterThatWritesNothingHasFailed() throws Exception {
-        assertThat(report(COMMIT, _ -> 0).measure(chapters, chapters)).hasSize(3);
+    void benchmarkFailsWhenItWritesNoResults() throws Exception {
+        assertThat(runner(COMMIT, _ -> 0).measure(entries, entries)).hasSize(3);
     }
 
     @Test
-    void theEstimateIsWhatTheSameCommandTookTheLastTime() throws Exception {
-        report(COMMIT).announce(chapters);
+    void estimateUsesLastDurationOfSameCommand() throws Exception {
+        runner(COMMIT).printPlan(entries);
         assertThat(err.toString())
                 .contains("3 parts at commit " + COMMIT + ", about 12 min 0 s in all");
 
-        report(COMMIT).measure(chapters.subList(0, 1), chapters);
-        report("abcdef012345").announce(chapters);
+        runner(COMMIT).measure(entries.subList(0, 1), entries);
+        runner("abcdef012345").printPlan(entries);
 
         assertThat(err.toString())
                 .contains("3 parts at commit abcdef012345, about 9 min 3 s in all");
     }
 
-    private String page() throws IOException {
+    private String indexPage() throws IOException {
         return Files.readString(directory.resolve("README.md"));
     }
 
-    private static ReportEntry chapter(String name) {
+    private static ReportEntry entry(String name) {
         return new ReportEntry(
                 name,
                 "Of " + name,
@@ -131,16 +133,16 @@ class ReportRunnerTest {
                 Duration.ofMinutes(4));
     }
 
-    private ReportRunner report(String commit) {
-        return report(commit, arguments -> write(arguments, commit));
+    private ReportRunner runner(String commit) {
+        return runner(commit, arguments -> writeResults(arguments, commit));
     }
 
-    private ReportRunner report(String commit, ReportRunner.Launcher launcher) {
+    private ReportRunner runner(String commit, ReportRunner.Launcher launcher) {
         return new ReportRunner(directory, commit, launcher, () -> 0, new PrintWriter(err));
     }
 
     /** As a benchmark would. */
-    private int write(List<String> arguments, String commit) throws IOException {
+    private int writeResults(List<String> arguments, String commit) throws IOException {
         launched.add(arguments);
         String name = arguments.get(1);
         Files.writeString(
@@ -156,7 +158,7 @@ class ReportRunnerTest {
 
                 ![a chart](%s-cost.svg)
                 """
-                        .formatted(TableOptions.typed(arguments), commit, name));
+                        .formatted(TableOptions.shellCommand(arguments), commit, name));
         return 0;
     }
 }

@@ -14,23 +14,23 @@ class GitCommitTest {
     @TempDir private Path dir;
 
     @Test
-    void outsideOfGitNothingIsKnown() throws Exception {
+    void commitIsUnknownOutsideRepository() throws Exception {
         assertThat(GitCommit.at(dir)).isEqualTo("unknown");
     }
 
     @Test
-    void whatABenchmarkWritesIntoTheDocumentationLeavesTheCommitClean() throws Exception {
+    void sourceChangeMakesCommitDirtyButDocumentationChangeDoesNot() throws Exception {
         Path sources = Files.createDirectories(dir.resolve("src"));
         Path source = sources.resolve("A.java");
-        Path figures = Files.createDirectories(dir.resolve("docs")).resolve("prices.md");
+        Path results = Files.createDirectories(dir.resolve("docs")).resolve("prices.md");
         Files.writeString(source, "a");
-        Files.writeString(figures, "1");
+        Files.writeString(results, "1");
         git("init", "-q");
         git("add", "-A");
         git("-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-qm", "first");
         String commit = GitCommit.at(sources);
 
-        Files.writeString(figures, "2");
+        Files.writeString(results, "2");
 
         assertThat(commit).matches("[0-9a-f]{12}");
         assertThat(GitCommit.at(sources)).isEqualTo(commit);

@@ -33,20 +33,20 @@ class ProtocolCommandTest {
 
     @TempDir private Path directory;
 
-    private static String run(int status, String... words) {
-        StringWriter said = new StringWriter();
+    private static String run(int status, String... arguments) {
+        StringWriter output = new StringWriter();
         assertThat(
                         Main.commands()
-                                .setOut(new PrintWriter(said, true))
-                                .setErr(new PrintWriter(said, true))
-                                .execute(words))
-                .as("%s", said)
+                                .setOut(new PrintWriter(output, true))
+                                .setErr(new PrintWriter(output, true))
+                                .execute(arguments))
+                .as("%s", output)
                 .isEqualTo(status);
-        return said.toString();
+        return output.toString();
     }
 
     @Test
-    void allThatIsListedIsDrawnAndWritten() throws Exception {
+    void everyListedScenarioRendersAsTextSvgAndJson() throws Exception {
         Path svg = directory.resolve("a.svg");
         Path json = directory.resolve("a.json");
         List<String> listed = run(0, "protocol", "--list").lines().toList();
@@ -82,31 +82,31 @@ class ProtocolCommandTest {
 
     /** This is the golden transcript of every scenario, too. */
     @Test
-    void theConsoleHasThePlaysThatTheCommandWrites() throws IOException {
+    void consoleTracesMatchGeneratedTraces() throws IOException {
         ObjectMapper json = new ObjectMapper();
-        List<String> plays = new ArrayList<>();
-        for (Map<String, ProtocolDemo> scenarios : ProtocolCommand.scripts().values()) {
-            for (ProtocolDemo script : scenarios.values()) {
-                ObjectNode play =
+        List<String> traces = new ArrayList<>();
+        for (Map<String, ProtocolDemo> scenarios : ProtocolCommand.demos().values()) {
+            for (ProtocolDemo demo : scenarios.values()) {
+                ObjectNode trace =
                         json.createObjectNode()
-                                .put("protocol", script.protocol())
-                                .put("scenario", script.scenario());
-                play.setAll(json.<ObjectNode>valueToTree(script.run().apply(script.seed())));
-                plays.add(play.toString().replace("{\"millis\"", "\n  {\"millis\""));
+                                .put("protocol", demo.protocol())
+                                .put("scenario", demo.scenario());
+                trace.setAll(json.<ObjectNode>valueToTree(demo.run().apply(demo.seed())));
+                traces.add(trace.toString().replace("{\"millis\"", "\n  {\"millis\""));
             }
         }
-        String made = "[\n" + String.join(",\n", plays) + "\n]\n";
-        Path shown =
+        String generated = "[\n" + String.join(",\n", traces) + "\n]\n";
+        Path committedFile =
                 PAGE.resolveSibling(
                         "../http-api/src/main/resources/coterie/console/protocols.json");
         if (Boolean.getBoolean(Golden.REWRITE)) {
-            Files.writeString(shown, made);
+            Files.writeString(committedFile, generated);
         }
 
-        assertThat(shown)
+        assertThat(committedFile)
                 .as("-D%s=true writes it", Golden.REWRITE)
                 .usingCharset(UTF_8)
-                .hasContent(made);
+                .hasContent(generated);
     }
 
     @Test
@@ -118,14 +118,14 @@ class ProtocolCommandTest {
     }
 
     @Test
-    void aSeedDecidesTheRun() {
+    void sameSeedGivesSameOutput() {
         assertThat(run(0, "protocol", "gossip", "--seed=2"))
                 .isEqualTo(run(0, "protocol", "gossip", "--seed=2"))
                 .isNotEqualTo(run(0, "protocol", "gossip"));
     }
 
     @Test
-    void aDashPrintsTheJson() throws IOException {
+    void dashAsOutputPrintsJson() throws IOException {
         Path json = directory.resolve("a.json");
 
         assertThat(run(0, "protocol", "zab", "--output=-", "--output=" + json))
@@ -134,18 +134,18 @@ class ProtocolCommandTest {
 
     @Test
     void aDashReadsThePageFromStandardInput() {
-        InputStream before = System.in;
+        InputStream originalInput = System.in;
         System.setIn(InputStream.nullInputStream());
         try {
             assertThat(run(2, "bench", "protocols", "--into=-"))
                     .contains("standard input lacks the lines");
         } finally {
-            System.setIn(before);
+            System.setIn(originalInput);
         }
     }
 
     @Test
-    void wrongUsageNamesWhatThereIs() {
+    void usageErrorsExplainValidChoices() {
         assertThat(run(2, "protocol")).contains("missing", "raft, zab");
         assertThat(run(2, "protocol", "pbft")).contains("'pbft'", "raft, zab");
         assertThat(run(2, "protocol", "zab", "--scenario=figure-8"))
@@ -158,7 +158,7 @@ class ProtocolCommandTest {
     }
 
     @Test
-    void theManualHasTheChartsThatTheCommandWrites() throws IOException {
+    void documentedChartsMatchGeneratedCharts() throws IOException {
         List<MatchResult> charts =
                 Pattern.compile("!\\[(\\S+) (\\S+)]\\((.*)\\)")
                         .matcher(Files.readString(PAGE))
@@ -166,21 +166,27 @@ class ProtocolCommandTest {
                         .toList();
         assertThat(charts)
                 .extracting(chart -> chart.group(1))
-                .containsExactlyElementsOf(ProtocolCommand.scripts().keySet());
+                .containsExactlyElementsOf(ProtocolCommand.demos().keySet());
         for (MatchResult chart : charts) {
-            Path shown = PAGE.resolveSibling(chart.group(3));
-            Path made = Boolean.getBoolean(Golden.REWRITE) ? shown : directory.resolve("a.svg");
-            run(0, "protocol", chart.group(1), "--scenario=" + chart.group(2), "--output=" + made);
+            Path committedFile = PAGE.resolveSibling(chart.group(3));
+            Path generated =
+                    Boolean.getBoolean(Golden.REWRITE) ? committedFile : directory.resolve("a.svg");
+            run(
+                    0,
+                    "protocol",
+                    chart.group(1),
+                    "--scenario=" + chart.group(2),
+                    "--output=" + generated);
 
-            assertThat(shown)
+            assertThat(committedFile)
                     .as("-D%s=true writes it", Golden.REWRITE)
-                    .hasSameBinaryContentAs(made);
+                    .hasSameBinaryContentAs(generated);
         }
     }
 
     @Test
     @Tag("ci")
-    void theManualHasTheTablesThatTheCommandWrites() throws IOException {
+    void documentedTablesMatchGeneratedTables() throws IOException {
         Path copy = Files.writeString(directory.resolve("page.md"), "no marks");
         assertThat(run(2, "bench", "protocols", "--into=" + copy)).contains("lacks the lines");
         Files.writeString(copy, Files.readString(PAGE).replace("| raft | 3 |", "stale"));

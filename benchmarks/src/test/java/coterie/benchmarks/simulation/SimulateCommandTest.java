@@ -15,7 +15,7 @@ import picocli.CommandLine;
 /** The transcripts in the manual are those that the command prints. */
 class SimulateCommandTest {
 
-    private static final Pattern SHOWN =
+    private static final Pattern DOCUMENTED_EXAMPLE =
             Pattern.compile("```sh\n\\./coterie simulate (.*)\n```\n\n```text\n([^`]+)```");
 
     private static String run(int status, String arguments) {
@@ -31,17 +31,18 @@ class SimulateCommandTest {
     }
 
     @Test
-    void theManualShowsWhatIsPrinted() throws IOException {
+    void documentedTranscriptsMatchCommandOutput() throws IOException {
         Path root = Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
         String page = Files.readString(root.resolve("docs/internals/atomic-commit.md"));
 
-        assertThat(SHOWN.matcher(page).results())
+        assertThat(DOCUMENTED_EXAMPLE.matcher(page).results())
                 .hasSize(4)
-                .allSatisfy(shown -> assertThat(run(0, shown.group(1))).isEqualTo(shown.group(2)));
+                .allSatisfy(example ->
+                        assertThat(run(0, example.group(1))).isEqualTo(example.group(2)));
     }
 
     @Test
-    void optionsThatDoNotGoTogetherAreNamed() {
+    void invalidOptionCombinationsAreUsageErrors() {
         assertThat(run(2, "--trace")).startsWith("Missing required option: '--seeds=A..B'");
         assertThat(run(2, "--scenario partition")).startsWith("--scenario needs --protocol");
         assertThat(run(2, "--protocol 2pc --seeds 1")).startsWith("--seeds does not go with");

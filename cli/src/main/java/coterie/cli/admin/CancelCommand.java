@@ -12,10 +12,10 @@ import picocli.CommandLine.Command;
         },
         footer = "coterie cancel --wait",
         mixinStandardHelpOptions = true)
-public final class CancelCommand extends ChangeCommand {
+public final class CancelCommand extends RingChangeCommand {
 
     @Override
-    ChangeCall changeCall() {
-        return new ChangeCall("POST", "/v1/cluster/cancel", false, Map.of());
+    ChangeRequest changeRequest() {
+        return new ChangeRequest("POST", "/v1/cluster/cancel", false, Map.of());
     }
 }

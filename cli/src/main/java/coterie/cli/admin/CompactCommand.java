@@ -41,8 +41,8 @@ public final class CompactCommand implements Subcommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        ApiClient any = client.client();
-        SortedMap<String, String> members = any.members();
+        ApiClient api = client.client();
+        SortedMap<String, String> members = api.memberAddresses();
         for (String id : ids) {
             if (!members.containsKey(id)) {
                 throw new ProblemException(
@@ -53,7 +53,7 @@ public final class CompactCommand implements Subcommand {
         if (!ids.isEmpty()) {
             members.keySet().retainAll(ids);
         }
-        MemberClients clients = client.members(any);
+        MemberClients clients = client.memberClients(api);
         List<String> failed = new ArrayList<>();
         for (Map.Entry<String, String> member : members.entrySet()) {
             String id = member.getKey();
@@ -86,13 +86,13 @@ public final class CompactCommand implements Subcommand {
         }
         CompactionStatus status =
                 node.request("POST", PATH, Map.of(), new byte[0]).as(CompactionStatus.class);
-        int announced = -1;
+        int lastReportedShard = -1;
         while (status.running()) {
-            if (status.shardsDone() > announced && status.shardsDone() < status.shards()) {
-                announced = status.shardsDone();
+            if (status.shardsDone() > lastReportedShard && status.shardsDone() < status.shards()) {
+                lastReportedShard = status.shardsDone();
                 System.err.println(
                         "%s: compacting shard %s of %s"
-                                .formatted(id, announced + 1, status.shards()));
+                                .formatted(id, lastReportedShard + 1, status.shards()));
             }
             Thread.sleep(POLL_INTERVAL);
             status = node.get(PATH).as(CompactionStatus.class);
@@ -106,7 +106,7 @@ public final class CompactCommand implements Subcommand {
                                             status.failure(), "the node has restarted")));
         }
         try (StandardOutput console = new StandardOutput()) {
-            console.line(id + " has reclaimed " + PlanText.bytes(status.reclaimedBytes()));
+            console.line(id + " has reclaimed " + PlanText.formatBytes(status.reclaimedBytes()));
         }
     }
 }

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = "coterie leave n4 --wait",
         mixinStandardHelpOptions = true)
-public final class LeaveCommand extends ChangeCommand {
+public final class LeaveCommand extends RingChangeCommand {
 
     @Parameters(
             arity = "1..*",
@@ -27,7 +27,7 @@ public final class LeaveCommand extends ChangeCommand {
     private boolean force;
 
     @Override
-    ChangeCall changeCall() {
-        return ChangeCall.post(String.join(",", ids), "leave", force);
+    ChangeRequest changeRequest() {
+        return ChangeRequest.post(String.join(",", ids), "leave", force);
     }
 }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = "coterie remove n4 n5 --wait",
         mixinStandardHelpOptions = true)
-public final class RemoveCommand extends ChangeCommand {
+public final class RemoveCommand extends RingChangeCommand {
 
     @Parameters(
             arity = "1..*",
@@ -30,7 +30,7 @@ public final class RemoveCommand extends ChangeCommand {
     private boolean force;
 
     @Override
-    ChangeCall changeCall() {
-        return ChangeCall.post(String.join(",", ids), "remove", force);
+    ChangeRequest changeRequest() {
+        return ChangeRequest.post(String.join(",", ids), "remove", force);
     }
 }

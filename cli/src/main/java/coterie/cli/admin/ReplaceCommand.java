@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = "coterie replace n4 --by n7 --wait",
         mixinStandardHelpOptions = true)
-public final class ReplaceCommand extends ChangeCommand {
+public final class ReplaceCommand extends RingChangeCommand {
 
     @Parameters(index = "0", paramLabel = "ID", description = "the id of the member to replace")
     private String id = "";
@@ -24,7 +24,7 @@ public final class ReplaceCommand extends ChangeCommand {
             paramLabel = "ID",
             required = true,
             description = "the id of the standby that takes over its partitions")
-    private String by = "";
+    private String standbyId = "";
 
     @Option(
             names = "--force",
@@ -33,7 +33,8 @@ public final class ReplaceCommand extends ChangeCommand {
     private boolean force;
 
     @Override
-    ChangeCall changeCall() {
-        return new ChangeCall("POST", ChangeCall.path(id) + "/replace", force, Map.of("by", by));
+    ChangeRequest changeRequest() {
+        return new ChangeRequest(
+                "POST", ChangeRequest.path(id) + "/replace", force, Map.of("by", standbyId));
     }
 }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
         description = "Changes the weight of members, their zone, or both.",
         footer = "coterie set n2 --weight 2 --dry-run",
         mixinStandardHelpOptions = true)
-public final class SetCommand extends ChangeCommand {
+public final class SetCommand extends RingChangeCommand {
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -43,7 +43,7 @@ public final class SetCommand extends ChangeCommand {
     private @Nullable String zone;
 
     @Override
-    ChangeCall changeCall() {
+    ChangeRequest changeRequest() {
         if (weight == null && zone == null) {
             throw new ParameterException(
                     command.commandLine(), "nothing to change: give --weight, --zone, or both");
@@ -55,6 +55,6 @@ public final class SetCommand extends ChangeCommand {
         if (zone != null) {
             body.put("zone", zone);
         }
-        return new ChangeCall("PATCH", ChangeCall.path(String.join(",", ids)), false, body);
+        return new ChangeRequest("PATCH", ChangeRequest.path(String.join(",", ids)), false, body);
     }
 }

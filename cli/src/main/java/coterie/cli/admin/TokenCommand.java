@@ -35,11 +35,11 @@ import picocli.CommandLine.Parameters;
 public final class TokenCommand {
 
     private static String path(String name) {
-        return "/v1/tokens/" + KeyParameters.encoded(name);
+        return "/v1/tokens/" + KeyParameters.percentEncode(name);
     }
 
     private static void revoke(ApiClient api, String path) {
-        api.request("DELETE", path, Map.of(), null).successful();
+        api.request("DELETE", path, Map.of(), null).requireSuccess();
     }
 
     @Command(
@@ -78,10 +78,10 @@ public final class TokenCommand {
             byte[] body =
                     new JsonMapper()
                             .writeValueAsBytes(Map.of("roles", roles, "certificate", certificate));
-            Holder made =
+            Holder created =
                     client.client().request("PUT", path(name), Map.of(), body).as(Holder.class);
-            if (made.token() != null) {
-                System.out.println(made.token());
+            if (created.token() != null) {
+                System.out.println(created.token());
             }
             return 0;
         }
@@ -107,8 +107,12 @@ public final class TokenCommand {
                     .column("NAME", Holder::name)
                     .column(
                             "KIND",
-                            one -> one.kind() + (one.previous() == 0 ? "" : "+" + one.previous()))
-                    .column("ROLES", one -> String.join(" ", one.roles()))
+                            holder ->
+                                    holder.kind()
+                                            + (holder.previous() == 0
+                                                    ? ""
+                                                    : "+" + holder.previous()))
+                    .column("ROLES", holder -> String.join(" ", holder.roles()))
                     .lines()
                     .forEach(console::line);
         }
@@ -141,7 +145,7 @@ public final class TokenCommand {
                     api.request("POST", path(name) + "/rotate", Map.of(), null);
             System.out.println(rotated.as(Holder.class).token());
             // If the new token could not be written, the previous one must stay.
-            StandardOutput.check();
+            StandardOutput.requireNoWriteError();
             if (!keepsPrevious) {
                 try {
                     revoke(api, path(name) + "/previous");

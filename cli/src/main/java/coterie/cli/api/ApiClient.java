@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ApiClient {
 
-    public static final String OBJECT_DOCUMENT = "application/vnd.coterie.object+json";
+    public static final String OBJECT_DOCUMENT_TYPE = "application/vnd.coterie.object+json";
 
     public static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
 
@@ -50,16 +50,16 @@ public final class ApiClient {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     /** Added to {@link #TIMEOUT_HEADER}, so that a healthy node can report its own timeout. */
-    private static final Duration GRACE = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(2);
 
     /** What proxies remove when they normalize a path: empty segments, {@code .} and {@code ..}. */
-    private static final Pattern FRAGILE_KEY = Pattern.compile("^/|//|(^|/)\\.\\.?(/|\\z)");
+    private static final Pattern NORMALIZABLE_KEY = Pattern.compile("^/|//|(^|/)\\.\\.?(/|\\z)");
 
-    private static final Set<Coterie> OPEN =
+    private static final Set<Coterie> OPEN_CLIENTS =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private final Coterie client;
-    private volatile boolean keepsPaths;
+    private volatile boolean isPathPreserved;
 
     /**
      * @param url of any node, as {@code http://HOST:PORT}
@@ -73,12 +73,12 @@ public final class ApiClient {
         // threads.
         LoggerFactory.getILoggerFactory();
         this.client = client;
-        OPEN.add(client);
+        OPEN_CLIENTS.add(client);
     }
 
     /** An exiting JVM waits 300 ms for the selector thread of an open HTTP client. */
     public static void closeAll() {
-        OPEN.forEach(Coterie::close);
+        OPEN_CLIENTS.forEach(Coterie::close);
     }
 
     /** A command tries each node once, and leaves the rest to whoever runs it. */
@@ -90,7 +90,7 @@ public final class ApiClient {
     }
 
     /** The same with a header on each request. */
-    public ApiClient with(String header, String value) {
+    public ApiClient withHeader(String header, String value) {
         return new ApiClient(client.with(header, value));
     }
 
@@ -100,7 +100,7 @@ public final class ApiClient {
     }
 
     /** The same for a member, by its {@code HOST:PORT}. */
-    public ApiClient at(String address) {
+    public ApiClient forAddress(String address) {
         if (address.isEmpty()) {
             throw new ProblemException("unreachable: a member has not announced its HTTP address");
         }
@@ -111,7 +111,7 @@ public final class ApiClient {
      * The address of each member that is not given up, by its id; empty where it has never said
      * one.
      */
-    public SortedMap<String, String> members() {
+    public SortedMap<String, String> memberAddresses() {
         SortedMap<String, String> members = new TreeMap<>();
         for (ClusterDocument.Member member : status().members()) {
             if (!member.state().equals("removed")) {
@@ -122,7 +122,7 @@ public final class ApiClient {
     }
 
     /** The cluster's id. */
-    public String cluster() {
+    public String clusterId() {
         return status().cluster();
     }
 
@@ -130,15 +130,15 @@ public final class ApiClient {
         return get("/v1/cluster").as(ClusterDocument.class);
     }
 
-    public JsonNode document(String target) {
-        return ResponseJson.parse(get(target).successful().body());
+    public JsonNode getJson(String target) {
+        return ResponseJson.parse(get(target).requireSuccess().body());
     }
 
     /**
      * An HTTP response.
      *
      * @param context the {@code Coterie-Context} header, or null
-     * @param tag the {@code ETag} header, or null
+     * @param etag the {@code ETag} header, or null
      * @param contentType the type of the body, or null
      * @param expires the {@code Coterie-Expires} header, or null
      */
@@ -147,7 +147,7 @@ public final class ApiClient {
     record ApiResponse(
             int status,
             @Nullable String context,
-            @Nullable String tag,
+            @Nullable String etag,
             @Nullable String contentType,
             @Nullable String expires,
             byte[] body) {
@@ -157,7 +157,7 @@ public final class ApiClient {
          *
          * @throws ProblemException where it is one
          */
-        public ApiResponse successful() {
+        public ApiResponse requireSuccess() {
             // Nodes never redirect, so a request that a proxy redirects has not reached one.
             if (status > 300 && status != 304) {
                 throw ProblemException.of(this);
@@ -172,11 +172,11 @@ public final class ApiClient {
 
         /** The document of a successful response. */
         public <T> T as(Class<T> type) {
-            return AdminDocuments.read(successful().body(), type);
+            return AdminDocuments.read(requireSuccess().body(), type);
         }
 
         /** Whether a node, and not a proxy, says that this very key has no value. */
-        public boolean isAbsenceOf(Key key) {
+        public boolean isNotFoundFor(Key key) {
             if (status != 404) {
                 return false;
             }
@@ -206,8 +206,8 @@ public final class ApiClient {
         }
 
         /** The same, but that there is nothing counts as an answer, too. */
-        public ApiResponse successfulOrAbsent() {
-            return status == 404 ? this : successful();
+        public ApiResponse requireSuccessOrNotFound() {
+            return status == 404 ? this : requireSuccess();
         }
     }
 
@@ -218,7 +218,7 @@ public final class ApiClient {
      */
     public ApiResponse request(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
-        return begin(method, target, headers, body).get();
+        return startRequest(method, target, headers, body).get();
     }
 
     /**
@@ -227,23 +227,23 @@ public final class ApiClient {
      *
      * @throws UnreachableException where no answer comes; the same where the rest of it does not
      */
-    public Supplier<ApiResponse> begin(
+    public Supplier<ApiResponse> startRequest(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
         Response response =
                 open(new Request(method, target, headers, body == null ? new byte[0] : body), 1);
-        return () -> answer(response);
+        return () -> readResponse(response);
     }
 
     /** Sends a request that lists keys and then changes them, each step with its own timeout. */
-    public ApiResponse slowRequest(String method, String target, Map<String, String> headers) {
-        return answer(
+    public ApiResponse bulkRequest(String method, String target, Map<String, String> headers) {
+        return readResponse(
                 withTimeout(LONGEST_TIMEOUT)
                         .open(new Request(method, target, headers, new byte[0]), 3));
     }
 
     /** Sends a read that may wait at the node for up to 50 s, before and after which it reads. */
-    public ApiResponse waitingGet(String target, Map<String, String> headers) {
-        return answer(
+    public ApiResponse longPoll(String target, Map<String, String> headers) {
+        return readResponse(
                 open(new Request("GET", target, headers, new byte[0]), 2, Duration.ofSeconds(50)));
     }
 
@@ -257,7 +257,7 @@ public final class ApiClient {
             String method, String target, Map<String, String> headers, byte[] body) {
         Response response = open(new Request(method, target, headers, body), 1);
         if (response.status() != 200) {
-            throw ProblemException.of(answer(response));
+            throw ProblemException.of(readResponse(response));
         }
         return response.stream();
     }
@@ -270,26 +270,28 @@ public final class ApiClient {
     }
 
     private Response open(Request request, int steps, Duration wait) {
-        request.headers().forEach(ApiClient::requireSendable);
+        request.headers().forEach(ApiClient::requireValidHeaderValue);
         String millis = request.headers().getOrDefault(TIMEOUT_HEADER, "");
         // The node rejects any other value, and names the limits.
-        Coterie timed =
+        Coterie clientWithTimeout =
                 millis.matches("[0-9]{1,5}")
                         ? client.withTimeout(
-                                GRACE.plus(wait).plusMillis(steps * Long.parseLong(millis)))
+                                TIMEOUT_MARGIN
+                                        .plus(wait)
+                                        .plusMillis(steps * Long.parseLong(millis)))
                         : wait.isZero() ? client : client.withTimeout(LONGEST_TIMEOUT);
         try {
-            return timed.open(request).join();
+            return clientWithTimeout.open(request).join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof CoterieException silence
-                    ? new UnreachableException(silence)
+            throw e.getCause() instanceof CoterieException failure
+                    ? new UnreachableException(failure)
                     : e;
         } catch (IllegalArgumentException e) {
             throw new ProblemException("bad-request: " + e.getMessage());
         }
     }
 
-    private static void requireSendable(String header, String value) {
+    private static void requireValidHeaderValue(String header, String value) {
         if (value.chars().anyMatch(c -> c > 0xFF || c == 0x7F || (c < ' ' && c != '\t'))) {
             throw new ProblemException(
                     "bad-request: the value of "
@@ -298,7 +300,7 @@ public final class ApiClient {
         }
     }
 
-    private static ApiResponse answer(Response response) {
+    private static ApiResponse readResponse(Response response) {
         try {
             return new ApiResponse(
                     response.status(),
@@ -316,10 +318,10 @@ public final class ApiClient {
      * Fails if a proxy would turn the key into another one. That is tested once, with an absent
      * key, which the node names in its response.
      */
-    public void requireIntactPath(String bucket, byte[] key) {
-        if (keepsPaths
-                || !FRAGILE_KEY.matcher(new String(key, StandardCharsets.ISO_8859_1)).find()
-                || !Key.isBucket(bucket)
+    public void requireProxyPreservesKeyPath(String bucket, byte[] key) {
+        if (isPathPreserved
+                || !NORMALIZABLE_KEY.matcher(new String(key, StandardCharsets.ISO_8859_1)).find()
+                || !Key.isClientBucket(bucket)
                 || key.length > Key.MAX_KEY_BYTES) {
             return;
         }
@@ -328,20 +330,20 @@ public final class ApiClient {
                         bucket,
                         ("/" + UUID.randomUUID() + "//a/./b/../c")
                                 .getBytes(StandardCharsets.UTF_8));
-        ApiResponse answer =
+        ApiResponse response =
                 request(
                         "GET",
                         KeySpacePath.ORDINARY.path(bucket, probe.bytes()),
                         Map.of("Coterie-R", "one"),
                         null);
-        if (!answer.isAbsenceOf(probe)) {
-            answer.successfulOrAbsent();
-            throw changedPath(Key.of(bucket, key));
+        if (!response.isNotFoundFor(probe)) {
+            response.requireSuccessOrNotFound();
+            throw pathChangedError(Key.of(bucket, key));
         }
-        keepsPaths = true;
+        isPathPreserved = true;
     }
 
-    public static ProblemException changedPath(Key key) {
+    public static ProblemException pathChangedError(Key key) {
         return new ProblemException(
                 "path-changed: a proxy does not pass on the path of '"
                         + key
@@ -352,14 +354,14 @@ public final class ApiClient {
      * Check this first, because the first request for strong keys activates them in the cluster.
      */
     public boolean hasStrongKeys() {
-        return document("/v1/node").at("/strong/inUse").asBoolean();
+        return getJson("/v1/node").at("/strong/inUse").asBoolean();
     }
 
     /**
      * Fails unless the caller has the role on all buckets, so that a command does not stop halfway.
      */
     public void requireRole(Grant.Role role, Collection<String> buckets) {
-        ApiResponse response = get("/v1/caller").successfulOrAbsent();
+        ApiResponse response = get("/v1/caller").requireSuccessOrNotFound();
         if (response.status() == 404) {
             return; // An old node. It still checks each request.
         }
@@ -376,18 +378,18 @@ public final class ApiClient {
     }
 
     /** The bucket's r, raised if necessary so that reads overlap the writes at its w. */
-    public String overlappingR(String bucket, Map<String, String> headers) {
-        JsonNode properties = properties(bucket, headers);
+    public String overlappingReadQuorum(String bucket, Map<String, String> headers) {
+        JsonNode properties = bucketProperties(bucket, headers);
         int n = properties.path("n").asInt();
-        int w = replicas(properties.path("w"), n);
-        if (replicas(properties.path("r"), n) + w > n) {
+        int w = quorumSize(properties.path("w"), n);
+        if (quorumSize(properties.path("r"), n) + w > n) {
             return properties.path("r").asText();
         }
         // Unlike numbers, these are also valid with fewer than n members.
         return 2 * w >= n ? "quorum" : "all";
     }
 
-    private static int replicas(JsonNode count, int n) {
+    private static int quorumSize(JsonNode count, int n) {
         return switch (count.asText()) {
             case "all" -> n;
             case "quorum" -> n / 2 + 1;
@@ -396,7 +398,7 @@ public final class ApiClient {
     }
 
     /** The number of hints that the reachable members hold, or 0 if the node does not report it. */
-    public long pendingHints() {
+    public long pendingHintCount() {
         ApiResponse safety = get("/v1/cluster/safety");
         long hints = 0;
         if (safety.status() == 200) {
@@ -410,14 +412,14 @@ public final class ApiClient {
     }
 
     /** A bucket's properties. */
-    public JsonNode properties(String bucket) {
-        return properties(bucket, Map.of());
+    public JsonNode bucketProperties(String bucket) {
+        return bucketProperties(bucket, Map.of());
     }
 
-    private JsonNode properties(String bucket, Map<String, String> headers) {
+    private JsonNode bucketProperties(String bucket, Map<String, String> headers) {
         String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
         return ResponseJson.parse(
-                request("GET", "/v1/buckets/" + name, headers, null).successful().body());
+                request("GET", "/v1/buckets/" + name, headers, null).requireSuccess().body());
     }
 
     public ApiResponse get(String target) {

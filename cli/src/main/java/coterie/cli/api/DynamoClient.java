@@ -24,7 +24,7 @@ public record DynamoClient(ApiClient api) {
                         "application/x-amz-json-1.0");
         ApiClient.ApiResponse response =
                 api.request("POST", "/", headers, json.toString().getBytes(UTF_8));
-        return ResponseJson.parse(response.successful().body());
+        return ResponseJson.parse(response.requireSuccess().body());
     }
 
     public static ObjectNode object() {

@@ -9,9 +9,9 @@ import java.util.stream.IntStream;
  * Connects to a particular member. Behind a tunnel or a load balancer, the address that it
  * announces leads nowhere, or to another node. Thread-safe.
  *
- * @param given one client for each URL of the command
+ * @param urlClients one client for each URL of the command
  */
-public record MemberClients(ApiClient any, List<ApiClient> given) {
+public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
 
     /** A URL that reaches the same member so often in a row is not balanced across members. */
     private static final int IDENTITY_CHECKS = 12;
@@ -24,43 +24,43 @@ public record MemberClients(ApiClient any, List<ApiClient> given) {
      * @throws ProblemException if neither that address nor a given URL leads to the member
      */
     public ApiClient connect(String id, String address) {
-        String obstacle = address + " leads to another node";
+        String failure = address + " leads to another node";
         try {
-            ApiClient announced = any.at(address);
-            if (!isSameCluster(announced, any)) {
-                obstacle = address + " belongs to another cluster";
+            ApiClient announced = anyNode.forAddress(address);
+            if (!isSameCluster(announced, anyNode)) {
+                failure = address + " belongs to another cluster";
             } else if (idOf(announced).equals(id)) {
                 return announced;
             }
         } catch (ProblemException | UnreachableException e) {
-            obstacle = String.valueOf(e.getMessage());
+            failure = String.valueOf(e.getMessage());
         }
-        for (ApiClient node : given) {
+        for (ApiClient node : urlClients) {
             if (alwaysReaches(node, id)) {
                 return node;
             }
         }
         throw new ProblemException(
                 "unreachable: %s (%s); if it is running, add a URL that leads only to %s to --url"
-                        .formatted(id, obstacle, id));
+                        .formatted(id, failure, id));
     }
 
     private boolean alwaysReaches(ApiClient node, String id) {
         try {
             return IntStream.range(0, IDENTITY_CHECKS).allMatch(_ -> idOf(node).equals(id))
-                    && isSameCluster(node, any);
+                    && isSameCluster(node, anyNode);
         } catch (ProblemException | UnreachableException _) {
             return false;
         }
     }
 
     private static String idOf(ApiClient node) {
-        return node.document("/v1/node").path("id").asText();
+        return node.getJson("/v1/node").path("id").asText();
     }
 
     /** The members of a new cluster learn its id one after the other, so ids may differ briefly. */
-    private static boolean isSameCluster(ApiClient one, ApiClient other) {
-        for (int check = 1; !one.cluster().equals(other.cluster()); check++) {
+    private static boolean isSameCluster(ApiClient first, ApiClient second) {
+        for (int check = 1; !first.clusterId().equals(second.clusterId()); check++) {
             if (check == MAX_CLUSTER_CHECKS) {
                 return false;
             }

@@ -36,17 +36,17 @@ public final class ProblemException extends RuntimeException {
     }
 
     /** The same, with the line of a file that it is about. */
-    public ProblemException in(long line) {
-        return with(" (line " + line + ")");
+    public ProblemException atLine(long line) {
+        return withSuffix(" (line " + line + ")");
     }
 
     /** The same, with something more to say. */
-    public ProblemException with(String more) {
-        return new ProblemException(getMessage() + more, status, document);
+    public ProblemException withSuffix(String suffix) {
+        return new ProblemException(getMessage() + suffix, status, document);
     }
 
     /** Whether it is what was asked that is wrong, and other requests may fare better. */
-    public boolean isRejection() {
+    public boolean isNonRetryable() {
         return status < 500 && status != OVERLOADED;
     }
 
@@ -76,23 +76,23 @@ public final class ProblemException extends RuntimeException {
     }
 
     /** A successful response that no node can have sent. */
-    public static ProblemException badResponse(String what, @Nullable Exception cause) {
+    public static ProblemException badResponse(String detail, @Nullable Exception cause) {
         ProblemException problem =
                 new ProblemException(
-                        "bad-answer: " + what + "; check that the URL leads to a Coterie node",
+                        "bad-answer: " + detail + "; check that the URL leads to a Coterie node",
                         BAD_GATEWAY);
         problem.initCause(cause);
         return problem;
     }
 
-    public static ProblemException of(ApiClient.ApiResponse answer) {
-        int status = answer.status();
+    public static ProblemException of(ApiClient.ApiResponse response) {
+        int status = response.status();
         if (status > 300 && status < 400) {
             return new ProblemException(
                     "http-" + status + ": a proxy redirected the request; use its final URL",
                     BAD_GATEWAY);
         }
-        JsonNode document = ResponseJson.parseOrMissing(answer.body());
+        JsonNode document = ResponseJson.parseOrMissing(response.body());
         Optional<String> code = ProblemCodes.of(document);
         if (code.isPresent()) {
             return new ProblemException(

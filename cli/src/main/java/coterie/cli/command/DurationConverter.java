@@ -10,7 +10,7 @@ public final class DurationConverter implements CommandLine.ITypeConverter<Durat
     @Override
     public Duration convert(String text) {
         try {
-            Duration time = Quantities.time(text);
+            Duration time = Quantities.parseDuration(text);
             if (time.toMillis() < 100 || time.compareTo(Duration.ofHours(1)) > 0) {
                 throw new IllegalArgumentException("is not from 100ms to 1h");
             }

@@ -2,10 +2,10 @@ package coterie.cli.command;
 
 /** The exit statuses of all commands. The help text lists them from this enum. */
 public enum ExitStatus {
-    DONE(0, "success"),
+    SUCCESS(0, "success"),
     FAILED(1, "failure; the reason is on standard error"),
     USAGE(2, "usage error: an unknown option, an invalid value or an unreadable file"),
-    NO_MEMBER(3, "the node is no longer a member of its cluster");
+    REMOVED_FROM_CLUSTER(3, "the node is no longer a member of its cluster");
 
     private final int code;
     private final String meaning;
@@ -24,7 +24,7 @@ public enum ExitStatus {
     }
 
     /** Whether a command may end so. */
-    public boolean isOf(String command) {
-        return this != NO_MEMBER || command.equals("serve");
+    public boolean appliesTo(String command) {
+        return this != REMOVED_FROM_CLUSTER || command.equals("serve");
     }
 }

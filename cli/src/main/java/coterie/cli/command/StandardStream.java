@@ -14,19 +14,19 @@ import picocli.CommandLine.ParameterException;
 public final class StandardStream {
 
     /** The name as a path. */
-    public static final Path NAME = Path.of("-");
+    public static final Path DASH = Path.of("-");
 
     private StandardStream() {}
 
     /** For a file that is read once, from start to end. */
-    public static Path readable(Path file) {
-        return file.equals(NAME) ? Path.of("/dev/stdin") : file;
+    public static Path resolveForReading(Path file) {
+        return file.equals(DASH) ? Path.of("/dev/stdin") : file;
     }
 
     /** For files that are read several times: {@code -} is replaced by a copy of standard input. */
-    public static List<Path> spooled(List<Path> files, Path copy) throws IOException {
+    public static List<Path> spoolStandardInput(List<Path> files, Path copy) throws IOException {
         List<Path> readable = new ArrayList<>(files);
-        if (Collections.replaceAll(readable, NAME, copy)) {
+        if (Collections.replaceAll(readable, DASH, copy)) {
             Files.createDirectories(copy.resolveSibling(""));
             Files.copy(System.in, copy, StandardCopyOption.REPLACE_EXISTING);
         }
@@ -34,13 +34,14 @@ public final class StandardStream {
     }
 
     /** A second reader of standard input would silently find it empty. */
-    public static void requireOneReader(CommandLine command) {
+    public static void requireAtMostOneStdinArgument(CommandLine command) {
         long readers =
                 command.getParseResult().matchedArgs().stream()
                         .distinct()
-                        .filter(one -> one.paramLabel().matches("FILE|VALUE"))
-                        .filter(one -> one.isOption() || !command.getCommandName().equals("backup"))
-                        .flatMap(one -> one.originalStringValues().stream())
+                        .filter(argument -> argument.paramLabel().matches("FILE|VALUE"))
+                        .filter(argument ->
+                                argument.isOption() || !command.getCommandName().equals("backup"))
+                        .flatMap(argument -> argument.originalStringValues().stream())
                         .filter(value -> value.equals("-") || value.equals("@-"))
                         .count();
         if (readers > 1) {
@@ -48,8 +49,8 @@ public final class StandardStream {
         }
     }
 
-    public static void requireDirectory(CommandLine command, Path directory) {
-        if (directory.equals(NAME)) {
+    public static void rejectDashAsDirectory(CommandLine command, Path directory) {
+        if (directory.equals(DASH)) {
             throw new ParameterException(
                     command, "a directory cannot be -; write ./- for a directory of that name");
         }

@@ -21,7 +21,7 @@ public final class ToolCommands {
     private ToolCommands() {}
 
     /** Adds a placeholder for each tool that is not on the class path. */
-    public static void addMissing(CommandLine commands) {
+    public static void addPlaceholders(CommandLine commands) {
         addIfMissing(commands, "bench", BENCH_SUMMARY);
         addIfMissing(commands, "simulate", SIMULATE_SUMMARY);
         addIfMissing(commands, "protocol", PROTOCOL_SUMMARY);

@@ -5,7 +5,7 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
-import coterie.cli.records.Batches;
+import coterie.cli.records.BatchClient;
 import coterie.cli.records.JsonRecordReader;
 import coterie.cli.records.LookaheadReader;
 import coterie.cli.records.RecordReader;
@@ -63,10 +63,10 @@ public final class BatchCommand implements Subcommand {
                 BufferedReader lines =
                         new BufferedReader(
                                 new InputStreamReader(
-                                        Batches.post(api, quorums.headers(), body()),
+                                        BatchClient.post(api, quorums.headers(), body()),
                                         StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                int status = Batches.parse(line.getBytes(StandardCharsets.UTF_8)).status();
+                int status = BatchClient.parse(line.getBytes(StandardCharsets.UTF_8)).status();
                 failed += status >= 400 && status != 404 ? 1 : 0;
                 out.line(line);
                 results++;
@@ -87,7 +87,7 @@ public final class BatchCommand implements Subcommand {
     }
 
     /** Each request stays on its line, so that the node's errors name lines of the file. */
-    private static byte[] asLines(byte[] json) throws IOException {
+    private static byte[] toJsonLines(byte[] json) throws IOException {
         LookaheadReader text = new LookaheadReader(new ByteArrayInputStream(json));
         RecordReader requests =
                 new JsonRecordReader(
@@ -98,12 +98,14 @@ public final class BatchCommand implements Subcommand {
                                 BatchCommand::rejectOtherFields));
         ByteArrayOutputStream lines = new ByteArrayOutputStream(json.length);
         long line = 1;
-        for (RecordReader.Found found = requests.next(); found != null; found = requests.next()) {
-            for (; line < found.line(); line++) {
+        for (RecordReader.InputRecord request = requests.next();
+                request != null;
+                request = requests.next()) {
+            for (; line < request.line(); line++) {
                 lines.write('\n');
             }
-            lines.writeBytes(found.json());
-            line = text.place().line();
+            lines.writeBytes(request.json());
+            line = text.position().line();
         }
         return lines.toByteArray();
     }
@@ -119,7 +121,7 @@ public final class BatchCommand implements Subcommand {
 
     private byte[] body() {
         try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
-            byte[] body = new LookaheadReader(in).ahead().readNBytes(BatchRoute.MAX_BYTES + 1);
+            byte[] body = new LookaheadReader(in).peekStream().readNBytes(BatchRoute.MAX_BYTES + 1);
             if (body.length > BatchRoute.MAX_BYTES) {
                 throw new ProblemException(
                         "value-too-large: "
@@ -128,7 +130,7 @@ public final class BatchCommand implements Subcommand {
                                 + BatchRoute.MAX_BYTES
                                 + " bytes");
             }
-            return asLines(body);
+            return toJsonLines(body);
         } catch (IOException e) {
             throw new ParameterException(
                     command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);

@@ -63,28 +63,28 @@ public final class ChangesCommand implements Subcommand {
         ApiClient api = new ApiClient(client.builder().attempts(10).build());
         String target =
                 "/v1/changes/"
-                        + KeyParameters.encoded(bucket)
+                        + KeyParameters.percentEncode(bucket)
                         + "?strong="
-                        + (strong.space() == KeySpacePath.STRONG)
+                        + (strong.keySpace() == KeySpacePath.STRONG)
                         + "&prefix="
-                        + KeyParameters.encoded(prefix)
+                        + KeyParameters.percentEncode(prefix)
                         + "&part="
-                        + KeyParameters.encoded(part)
+                        + KeyParameters.percentEncode(part)
                         + "&wait=";
         String cursor = since;
         String wait = "0s";
         // The first request is not retried for long, so that a wrong URL is reported.
-        for (boolean persists = false; true; persists = follows) {
-            byte[] body = page(api, target, wait, cursor, persists);
+        for (boolean retriesForever = false; true; retriesForever = follows) {
+            byte[] body = fetchPage(api, target, wait, cursor, retriesForever);
             JsonNode page = ResponseJson.parse(body);
             cursor = page.path("cursor").asText();
             boolean isCaughtUp = page.path("caughtUp").asBoolean();
-            boolean isLast = isCaughtUp && !follows;
+            boolean isLastPage = isCaughtUp && !follows;
             try (StandardOutput console = new StandardOutput()) {
                 KeyPages.printEntries(body, console);
                 console.line("{\"cursor\":\"" + cursor + "\",\"caughtUp\":" + isCaughtUp + "}");
             }
-            if (isLast) {
+            if (isLastPage) {
                 return 0;
             }
             wait = isCaughtUp ? "30s" : page.path("events").isEmpty() ? "1s" : "0s";
@@ -92,24 +92,25 @@ public final class ChangesCommand implements Subcommand {
     }
 
     /**
-     * @param persists whether transient failures are retried until the command is stopped
+     * @param retriesForever whether transient failures are retried until the command is stopped
      */
-    private static byte[] page(
-            ApiClient api, String target, String wait, String cursor, boolean persists)
+    private static byte[] fetchPage(
+            ApiClient api, String target, String wait, String cursor, boolean retriesForever)
             throws InterruptedException {
         Map<String, String> headers = Map.of("Last-Event-ID", cursor);
         for (boolean hasFailed = false; true; hasFailed = true) {
             try {
                 byte[] body =
-                        api.waitingGet(target + (hasFailed ? "0s" : wait), headers)
-                                .successful()
+                        api.longPoll(target + (hasFailed ? "0s" : wait), headers)
+                                .requireSuccess()
                                 .body();
                 if (hasFailed) {
                     System.err.println("the feed continues");
                 }
                 return body;
             } catch (UnreachableException | ProblemException e) {
-                if (!persists || (e instanceof ProblemException problem && problem.isRejection())) {
+                if (!retriesForever
+                        || (e instanceof ProblemException problem && problem.isNonRetryable())) {
                     throw e;
                 }
                 if (!hasFailed) {

@@ -21,69 +21,76 @@ import picocli.CommandLine.Mixin;
         mixinStandardHelpOptions = true)
 public final class DeleteCommand implements Subcommand {
 
-    private static final String CONTEXT = "Coterie-Context";
+    private static final String CONTEXT_HEADER = "Coterie-Context";
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
 
-    @Mixin
-    private final ClientOptions.Acknowledgements acknowledgements =
-            new ClientOptions.Acknowledgements();
+    @Mixin private final ClientOptions.WriteQuorum writeQuorum = new ClientOptions.WriteQuorum();
 
     @Mixin private final StrongOptions strong = new StrongOptions();
 
     @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
 
-    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+    @Mixin
+    private final StrongOptions.FencingOption fencingToken = new StrongOptions.FencingOption();
 
-    @Mixin private final KeyParameters place = new KeyParameters();
+    @Mixin private final KeyParameters keyParameters = new KeyParameters();
 
     @Override
     public Integer call() {
-        Map<String, String> headers = consistency.headers(acknowledgements);
-        KeySpacePath space = strong.space();
+        Map<String, String> headers = consistency.headers(writeQuorum);
+        KeySpacePath space = strong.keySpace();
         condition.addTo(headers, space);
-        fence.addTo(headers);
+        fencingToken.addTo(headers);
         ApiClient api = client.client();
         String context =
-                api.request("DELETE", place.path(api, space), headers, null).successful().context();
-        if (space == KeySpacePath.ORDINARY && !headers.containsKey(CONTEXT)) {
-            deleteMissedValues(api, headers, context);
-            warnOfStrongKey(api);
+                api.request("DELETE", keyParameters.path(api, space), headers, null)
+                        .requireSuccess()
+                        .context();
+        if (space == KeySpacePath.ORDINARY && !headers.containsKey(CONTEXT_HEADER)) {
+            deleteRemainingValues(api, headers, context);
+            warnIfStrongKeyExists(api);
         }
         return 0;
     }
 
     /** A delete without a context covers only the values that its coordinator has. */
-    private void deleteMissedValues(
+    private void deleteRemainingValues(
             ApiClient api, Map<String, String> headers, @Nullable String context) {
-        String path = place.path(KeySpacePath.ORDINARY);
-        Map<String, String> read = new HashMap<>(headers);
-        ClientOptions.Consistency.put(read, CONTEXT, context);
-        ApiClient.ApiResponse left;
+        String path = keyParameters.path(KeySpacePath.ORDINARY);
+        Map<String, String> readHeaders = new HashMap<>(headers);
+        ClientOptions.Consistency.putIfNotNull(readHeaders, CONTEXT_HEADER, context);
+        ApiClient.ApiResponse readResponse;
         try {
             if (!headers.containsKey("Coterie-N") && !headers.containsKey("Coterie-Consistency")) {
-                read.put("Coterie-R", api.overlappingR(place.bucket(), headers));
+                readHeaders.put(
+                        "Coterie-R", api.overlappingReadQuorum(keyParameters.bucket(), headers));
             }
-            left = api.request("GET", path, read, null).successfulOrAbsent();
+            readResponse = api.request("GET", path, readHeaders, null).requireSuccessOrNotFound();
         } catch (ProblemException | UnreachableException e) {
             System.err.println(
                     "coterie: warning: values that the coordinator lacked may survive: "
                             + e.getMessage());
             return;
         }
-        if (left.status() != 404) {
-            ClientOptions.Consistency.put(headers, CONTEXT, left.context());
-            api.request("DELETE", path, headers, null).successful();
+        if (readResponse.status() != 404) {
+            ClientOptions.Consistency.putIfNotNull(headers, CONTEXT_HEADER, readResponse.context());
+            api.request("DELETE", path, headers, null).requireSuccess();
         }
     }
 
-    private void warnOfStrongKey(ApiClient api) {
-        Map<String, String> brief = Map.of(ApiClient.TIMEOUT_HEADER, "2000");
+    private void warnIfStrongKeyExists(ApiClient api) {
+        Map<String, String> shortTimeout = Map.of(ApiClient.TIMEOUT_HEADER, "2000");
         try {
             if (api.hasStrongKeys()
-                    && api.request("HEAD", place.path(KeySpacePath.STRONG), brief, null).status()
+                    && api.request(
+                                            "HEAD",
+                                            keyParameters.path(KeySpacePath.STRONG),
+                                            shortTimeout,
+                                            null)
+                                    .status()
                             == 200) {
                 System.err.println(
                         "coterie: warning: a strong key of this name remains; add --strong");

@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class DropCommand implements Subcommand {
 
-    private static final String R = "Coterie-R";
+    private static final String READ_QUORUM_HEADER = "Coterie-R";
 
     /** A page fails after so many attempts in a row that deleted nothing. */
     private static final int MAX_ATTEMPTS = 3;
@@ -67,7 +67,7 @@ public final class DropCommand implements Subcommand {
     /** Excludes the keys that the current cursor has counted. */
     private long deleted;
 
-    private boolean mayLowerR;
+    private boolean canRetryWithDefaultReadQuorum;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -79,15 +79,18 @@ public final class DropCommand implements Subcommand {
         ApiClient api = client.client();
         api.requireRole(prefix == null ? Grant.Role.ADMIN : Grant.Role.WRITE, List.of(bucket));
         confirm();
-        long hints = api.pendingHints();
+        long hints = api.pendingHintCount();
         Map<String, String> headers = quorums.headers();
         // A single primary may hold a key, after a sloppy write or one with a low W.
-        mayLowerR = headers.putIfAbsent(R, "all") == null;
-        long ordinary = deleteKeys(api, KeySpacePath.ORDINARY, headers);
-        mayLowerR = false;
-        long strong =
-                api.hasStrongKeys() ? deleteKeys(api, KeySpacePath.STRONG, quorums.timeout()) : 0;
-        System.out.println("deleted keys: " + ordinary + " ordinary, " + strong + " strong");
+        canRetryWithDefaultReadQuorum = headers.putIfAbsent(READ_QUORUM_HEADER, "all") == null;
+        long ordinaryCount = deleteKeys(api, KeySpacePath.ORDINARY, headers);
+        canRetryWithDefaultReadQuorum = false;
+        long strongCount =
+                api.hasStrongKeys()
+                        ? deleteKeys(api, KeySpacePath.STRONG, quorums.timeoutHeaders())
+                        : 0;
+        System.out.println(
+                "deleted keys: " + ordinaryCount + " ordinary, " + strongCount + " strong");
         if (hints > 0) {
             System.err.println(
                     "coterie: warning: pending hints, whose writes survive unless a primary had them: "
@@ -132,11 +135,12 @@ public final class DropCommand implements Subcommand {
             throws InterruptedException {
         long before = deleted;
         DeleteCursor cursor =
-                new DeleteCursor(space.path(bucket), prefix, KeyParameters::encoded, MAX_ATTEMPTS);
+                new DeleteCursor(
+                        space.path(bucket), prefix, KeyParameters::percentEncode, MAX_ATTEMPTS);
         while (cursor.advance(deletePage(api, cursor, headers))) {
-            System.err.println("deleted " + (deleted + cursor.deleted()) + " so far");
+            System.err.println("deleted " + (deleted + cursor.deletedCount()) + " so far");
         }
-        deleted += cursor.deleted();
+        deleted += cursor.deletedCount();
         return deleted - before;
     }
 
@@ -145,23 +149,23 @@ public final class DropCommand implements Subcommand {
             throws InterruptedException {
         String target = cursor.target();
         while (true) {
-            ApiClient.ApiResponse response = api.slowRequest("DELETE", target, headers);
-            if (mayLowerR && response.isProblem("quorum-not-met")) {
-                mayLowerR = false;
-                headers.remove(R);
+            ApiClient.ApiResponse response = api.bulkRequest("DELETE", target, headers);
+            if (canRetryWithDefaultReadQuorum && response.isProblem("quorum-not-met")) {
+                canRetryWithDefaultReadQuorum = false;
+                headers.remove(READ_QUORUM_HEADER);
                 deleted += problem(response).path("deleted").asLong();
                 System.err.println(
                         "coterie: warning: a replica is unavailable, so keys that fewer than the"
                                 + " bucket's w primaries stored may survive");
-                response = api.slowRequest("DELETE", target, headers);
+                response = api.bulkRequest("DELETE", target, headers);
             }
             if (response.status() == 405) {
                 throw ProblemException.of(response)
-                        .with("; drop needs a node of version 0.3.0 or later");
+                        .withSuffix("; drop needs a node of version 0.3.0 or later");
             }
             boolean isTransient = response.status() == 429 || response.status() == 503;
             if (!isTransient) {
-                JsonNode page = ResponseJson.parse(response.successful().body());
+                JsonNode page = ResponseJson.parse(response.requireSuccess().body());
                 if (!page.has("deleted")) {
                     throw ProblemException.badResponse(
                             "the response has no number of deleted keys", null);
@@ -170,9 +174,9 @@ public final class DropCommand implements Subcommand {
             }
             if (!cursor.recordFailure(problem(response))) {
                 throw ProblemException.of(response)
-                        .with(
+                        .withSuffix(
                                 "\nDeleted keys: "
-                                        + (deleted + cursor.deleted())
+                                        + (deleted + cursor.deletedCount())
                                         + ". Run the command again to continue."
                                         + (target.startsWith(KeySpacePath.ORDINARY.path(bucket))
                                                         && response.isProblem("quorum-not-met")
@@ -191,11 +195,11 @@ public final class DropCommand implements Subcommand {
     }
 
     private void deleteProperties(ApiClient api) {
-        String target = "/v1/buckets/" + KeyParameters.encoded(bucket) + "?forget=earlier-n";
+        String target = "/v1/buckets/" + KeyParameters.percentEncode(bucket) + "?forget=earlier-n";
         try {
-            api.request("DELETE", target, quorums.timeout(), null).successful();
+            api.request("DELETE", target, quorums.timeoutHeaders(), null).requireSuccess();
         } catch (ProblemException e) {
-            throw e.with("\nThe keys are deleted, but any properties of the bucket remain.");
+            throw e.withSuffix("\nThe keys are deleted, but any properties of the bucket remain.");
         }
     }
 }

@@ -7,7 +7,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
 import coterie.cli.output.StandardOutput;
-import coterie.cli.records.StrongLine;
+import coterie.cli.records.StrongKeyExport;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,7 +34,7 @@ public final class GetCommand implements Subcommand {
 
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
 
-    @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
+    @Mixin private final ClientOptions.ReadQuorum readQuorum = new ClientOptions.ReadQuorum();
 
     @Option(
             names = "--replica",
@@ -58,30 +58,34 @@ public final class GetCommand implements Subcommand {
 
     @Mixin private final StrongOptions strong = new StrongOptions();
 
-    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+    @Mixin
+    private final StrongOptions.FencingOption fencingToken = new StrongOptions.FencingOption();
 
-    @Mixin private final KeyParameters place = new KeyParameters();
+    @Mixin private final KeyParameters keyParameters = new KeyParameters();
 
     @Override
     public Integer call() {
-        Map<String, String> headers = consistency.headers(replies);
-        KeySpacePath space = strong.space();
-        fence.addTo(headers);
+        Map<String, String> headers = consistency.headers(readQuorum);
+        KeySpacePath space = strong.keySpace();
+        fencingToken.addTo(headers);
         if (json && space == KeySpacePath.ORDINARY) {
-            headers.put("Accept", ApiClient.OBJECT_DOCUMENT);
+            headers.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
         }
         String member = replica;
         String target =
                 member == null
-                        ? place.path(space)
-                        : place.path(space) + "?replica=" + KeyParameters.encoded(member);
-        ApiClient.ApiResponse answer = read(target, headers).successful();
+                        ? keyParameters.path(space)
+                        : keyParameters.path(space)
+                                + "?replica="
+                                + KeyParameters.percentEncode(member);
+        ApiClient.ApiResponse response = read(target, headers).requireSuccess();
         try (StandardOutput console = new StandardOutput()) {
             console.write(
                     json && space == KeySpacePath.STRONG
-                            ? StrongLine.of(place.bucket(), place.key(), answer)
-                            : answer.body());
-            if (json || answer.status() == 300) {
+                            ? StrongKeyExport.toExportLine(
+                                    keyParameters.bucket(), keyParameters.key(), response)
+                            : response.body());
+            if (json || response.status() == 300) {
                 console.line("");
             }
         }
@@ -90,24 +94,28 @@ public final class GetCommand implements Subcommand {
 
     private ApiClient.ApiResponse read(String target, Map<String, String> headers) {
         ApiClient api = client.client();
-        api.requireIntactPath(place.bucket(), place.key());
+        api.requireProxyPreservesKeyPath(keyParameters.bucket(), keyParameters.key());
         if (wait == null && changed) {
             throw new ParameterException(command.commandLine(), "--changed needs --wait");
         }
         if (wait == null) {
             return api.request("GET", target, headers, null);
         }
-        ApiClient.ApiResponse before =
-                changed ? api.request("GET", target, headers, null).successfulOrAbsent() : null;
-        ClientOptions.Consistency.put(
-                headers, "If-None-Match", before == null ? null : before.tag());
-        ApiClient.ApiResponse after =
-                api.waitingGet(
+        ApiClient.ApiResponse initialResponse =
+                changed
+                        ? api.request("GET", target, headers, null).requireSuccessOrNotFound()
+                        : null;
+        ClientOptions.Consistency.putIfNotNull(
+                headers, "If-None-Match", initialResponse == null ? null : initialResponse.etag());
+        ApiClient.ApiResponse pollResponse =
+                api.longPoll(
                         target
                                 + (replica == null ? "?" : "&")
                                 + "wait="
-                                + KeyParameters.encoded(wait),
+                                + KeyParameters.percentEncode(wait),
                         headers);
-        return before != null && after.status() == 304 ? before : after;
+        return initialResponse != null && pollResponse.status() == 304
+                ? initialResponse
+                : pollResponse;
     }
 }

@@ -40,7 +40,7 @@ public final class KeysCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
+    @Mixin private final ClientOptions.ReadQuorum readQuorum = new ClientOptions.ReadQuorum();
 
     @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
 
@@ -69,12 +69,13 @@ public final class KeysCommand implements Subcommand {
         }
         ApiClient api = client.client();
         Map<String, String> headers = new HashMap<>(timeout.headers());
-        ClientOptions.Consistency.put(
+        ClientOptions.Consistency.putIfNotNull(
                 headers,
                 "Coterie-R",
                 withValues
-                        ? replies.r()
-                        : replies.orOverlapping(api, strong.space(), pages.bucket(), timeout));
+                        ? readQuorum.r()
+                        : readQuorum.quorumForListing(
+                                api, strong.keySpace(), pages.bucket(), timeout));
         if (withValues) {
             printRange(api, headers);
             return 0;
@@ -83,7 +84,7 @@ public final class KeysCommand implements Subcommand {
             printKeys(api, headers);
         } catch (ProblemException e) {
             if (!e.hasCode("quorum-not-met")
-                    || replies.r() != null
+                    || readQuorum.r() != null
                     || !headers.containsKey("Coterie-R")) {
                 throw e;
             }
@@ -100,12 +101,12 @@ public final class KeysCommand implements Subcommand {
         try (StandardOutput console = new StandardOutput()) {
             pages.forEach(
                     api,
-                    strong.space(),
+                    strong.keySpace(),
                     headers,
                     lastKey,
                     keys -> {
                         for (String key : keys) {
-                            console.line(onOneLine(key));
+                            console.line(escapeLineBreaks(key));
                             lastKey = key;
                         }
                     });
@@ -113,7 +114,7 @@ public final class KeysCommand implements Subcommand {
     }
 
     private void explainEmptyList(ApiClient api) {
-        boolean isStrong = strong.space() == KeySpacePath.STRONG;
+        boolean isStrong = strong.keySpace() == KeySpacePath.STRONG;
         if (hasKeys(api, isStrong ? KeySpacePath.ORDINARY : KeySpacePath.STRONG)) {
             System.err.println(
                     "coterie: warning: there are only "
@@ -130,29 +131,30 @@ public final class KeysCommand implements Subcommand {
     private boolean hasKeys(ApiClient api, KeySpacePath space) {
         try {
             return (space == KeySpacePath.ORDINARY || api.hasStrongKeys())
-                    && !api.document(pages.target(space)).path("keys").isEmpty();
+                    && !api.getJson(pages.firstPageTarget(space)).path("keys").isEmpty();
         } catch (ProblemException | UnreachableException _) {
             return false; // The requested listing is complete.
         }
     }
 
     private void printRange(ApiClient api, Map<String, String> headers) throws IOException {
-        String first = pages.target(strong.space()) + "&values=true&reverse=" + reverse;
+        String firstPageTarget =
+                pages.firstPageTarget(strong.keySpace()) + "&values=true&reverse=" + reverse;
         try (StandardOutput console = new StandardOutput()) {
-            for (String target = first; target != null; ) {
-                byte[] page = api.request("GET", target, headers, null).successful().body();
+            for (String target = firstPageTarget; target != null; ) {
+                byte[] page = api.request("GET", target, headers, null).requireSuccess().body();
                 String next = KeyPages.printEntries(page, console);
                 target =
                         next == null
                                 ? null
-                                : first
+                                : firstPageTarget
                                         + (reverse ? "&before=" : "&after=")
-                                        + KeyParameters.encoded(next);
+                                        + KeyParameters.percentEncode(next);
             }
         }
     }
 
-    private static String onOneLine(String key) {
+    private static String escapeLineBreaks(String key) {
         return LINE_ENDS
                 .matcher(key)
                 .replaceAll(end ->

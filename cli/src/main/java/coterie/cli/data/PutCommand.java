@@ -37,9 +37,7 @@ public final class PutCommand implements Subcommand {
 
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
 
-    @Mixin
-    private final ClientOptions.Acknowledgements acknowledgements =
-            new ClientOptions.Acknowledgements();
+    @Mixin private final ClientOptions.WriteQuorum writeQuorum = new ClientOptions.WriteQuorum();
 
     @Option(
             names = "--content-type",
@@ -58,9 +56,10 @@ public final class PutCommand implements Subcommand {
 
     @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
 
-    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+    @Mixin
+    private final StrongOptions.FencingOption fencingToken = new StrongOptions.FencingOption();
 
-    @Mixin private final KeyParameters place = new KeyParameters();
+    @Mixin private final KeyParameters keyParameters = new KeyParameters();
 
     @Parameters(
             index = "2",
@@ -71,7 +70,7 @@ public final class PutCommand implements Subcommand {
     @Override
     public Integer call() {
         boolean literal = !value.equals("-") && !value.startsWith("@");
-        Map<String, String> headers = consistency.headers(acknowledgements);
+        Map<String, String> headers = consistency.headers(writeQuorum);
         String type = contentType;
         if (type == null) {
             type =
@@ -80,12 +79,14 @@ public final class PutCommand implements Subcommand {
                             : literal ? "text/plain; charset=utf-8" : "application/octet-stream";
         }
         headers.put("Content-Type", type);
-        KeySpacePath space = strong.space();
+        KeySpacePath space = strong.keySpace();
         condition.addTo(headers, space);
-        fence.addTo(headers);
+        fencingToken.addTo(headers);
         expiry.addTo(headers);
         ApiClient api = client.client();
-        expiry.check(api.request("PUT", place.path(api, space), headers, bytes()).successful());
+        expiry.requireApplied(
+                api.request("PUT", keyParameters.path(api, space), headers, bytes())
+                        .requireSuccess());
         return 0;
     }
 

@@ -27,28 +27,29 @@ public final class TouchCommand implements Subcommand {
     @Mixin private final ClientOptions client = new ClientOptions();
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
 
-    @Mixin
-    private final ClientOptions.Acknowledgements acknowledgements =
-            new ClientOptions.Acknowledgements();
+    @Mixin private final ClientOptions.WriteQuorum writeQuorum = new ClientOptions.WriteQuorum();
 
     @Mixin private final ExpiryOptions expiry = new ExpiryOptions();
     @Mixin private final StrongOptions strong = new StrongOptions();
     @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
-    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
-    @Mixin private final KeyParameters place = new KeyParameters();
+
+    @Mixin
+    private final StrongOptions.FencingOption fencingToken = new StrongOptions.FencingOption();
+
+    @Mixin private final KeyParameters keyParameters = new KeyParameters();
 
     @Override
     public Integer call() {
-        if (!expiry.areGiven()) {
+        if (!expiry.isSet()) {
             throw new ParameterException(command.commandLine(), "touch needs --ttl or --expires");
         }
-        Map<String, String> headers = consistency.headers(acknowledgements);
-        KeySpacePath space = strong.space();
+        Map<String, String> headers = consistency.headers(writeQuorum);
+        KeySpacePath space = strong.keySpace();
         condition.addTo(headers, space);
-        fence.addTo(headers);
+        fencingToken.addTo(headers);
         expiry.addTo(headers);
         ApiClient api = client.client();
-        api.request("PATCH", place.path(api, space), headers, null).successful();
+        api.request("PATCH", keyParameters.path(api, space), headers, null).requireSuccess();
         return 0;
     }
 }

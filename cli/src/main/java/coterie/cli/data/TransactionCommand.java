@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class TransactionCommand implements Subcommand {
 
-    private static final int SENDINGS = 3;
+    private static final int MAX_ATTEMPTS = 3;
 
     /** As long as a node asks for by Retry-After. */
     private static final long PAUSE_MILLIS = 1_000;
@@ -57,7 +57,8 @@ public final class TransactionCommand implements Subcommand {
                     "the transaction id; retries with the same id take effect once for 10 minutes (default: random)")
     private @Nullable String id;
 
-    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+    @Mixin
+    private final StrongOptions.FencingOption fencingToken = new StrongOptions.FencingOption();
 
     @Option(
             names = "--timeout-ms",
@@ -73,38 +74,38 @@ public final class TransactionCommand implements Subcommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        String name = id == null ? UUID.randomUUID().toString() : id;
-        String target = "/v1/transactions/" + KeyParameters.encoded(name);
+        String transactionId = id == null ? UUID.randomUUID().toString() : id;
+        String target = "/v1/transactions/" + KeyParameters.percentEncode(transactionId);
         Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json"));
-        fence.addTo(headers);
-        ClientOptions.Consistency.put(headers, "Coterie-Timeout-Ms", timeoutMs);
+        fencingToken.addTo(headers);
+        ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Timeout-Ms", timeoutMs);
         ApiClient api = client.client();
         byte[] body = body();
-        String trouble = "";
-        for (int sent = 0; sent < SENDINGS; sent++) {
-            Thread.sleep(sent == 0 ? 0 : PAUSE_MILLIS);
+        String lastError = "";
+        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+            Thread.sleep(attempt == 0 ? 0 : PAUSE_MILLIS);
             try {
-                ApiClient.ApiResponse answer = api.request("PUT", target, headers, body);
-                if (isFinal(answer.status())) {
+                ApiClient.ApiResponse response = api.request("PUT", target, headers, body);
+                if (isOutcomeKnown(response.status())) {
                     System.out.println(
-                            ResponseJson.parse(answer.successful().body())
+                            ResponseJson.parse(response.requireSuccess().body())
                                     .path("version")
                                     .asText());
-                    return ExitStatus.DONE.code();
+                    return ExitStatus.SUCCESS.code();
                 }
-                trouble = String.valueOf(ProblemException.of(answer).getMessage());
+                lastError = String.valueOf(ProblemException.of(response).getMessage());
             } catch (UnreachableException e) {
-                trouble = "unreachable: " + e.getMessage();
+                lastError = "unreachable: " + e.getMessage();
             }
         }
         throw new ProblemException(
-                trouble
+                lastError
                         + "\nThe outcome is unknown. Run this again within 10 minutes with --id "
-                        + name);
+                        + transactionId);
     }
 
     /** A node that is overloaded or fails says nothing of an earlier sending. */
-    private static boolean isFinal(int status) {
+    private static boolean isOutcomeKnown(int status) {
         return status < ProblemCode.OVERLOADED.status();
     }
 
@@ -112,7 +113,7 @@ public final class TransactionCommand implements Subcommand {
         try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
             byte[] body =
                     new LookaheadReader(in)
-                            .ahead()
+                            .peekStream()
                             .readNBytes(TransactionRequest.MAX_DOCUMENT_BYTES + 1);
             if (body.length > TransactionRequest.MAX_DOCUMENT_BYTES) {
                 throw new ProblemException(

@@ -39,9 +39,7 @@ public final class UpdateCommand implements Subcommand {
     @Mixin private final ClientOptions client = new ClientOptions();
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
 
-    @Mixin
-    private final ClientOptions.Acknowledgements acknowledgements =
-            new ClientOptions.Acknowledgements();
+    @Mixin private final ClientOptions.WriteQuorum writeQuorum = new ClientOptions.WriteQuorum();
 
     @Option(
             names = "--increment",
@@ -86,27 +84,27 @@ public final class UpdateCommand implements Subcommand {
                     "proceed in a bucket with a ttl or last-write-wins, which do not apply to maps")
     private boolean force;
 
-    @Mixin private final KeyParameters place = new KeyParameters();
+    @Mixin private final KeyParameters keyParameters = new KeyParameters();
 
     @Override
     public Integer call() {
         ObjectNode update = JsonNodeFactory.instance.objectNode();
-        split(
+        forEachPair(
                 "--increment",
                 increments,
                 (field, amount) ->
                         increment(update.withObjectProperty("increment"), field, amount));
-        split(
+        forEachPair(
                 "--add",
                 additions,
                 (field, element) ->
                         update.withObjectProperty("add").withArrayProperty(field).add(element));
-        split(
+        forEachPair(
                 "--remove",
                 removals,
                 (field, element) ->
                         update.withObjectProperty("remove").withArrayProperty(field).add(element));
-        split(
+        forEachPair(
                 "--assign",
                 assignments,
                 (field, value) -> assign(update.withObjectProperty("assign"), field, value));
@@ -118,20 +116,22 @@ public final class UpdateCommand implements Subcommand {
                     command.commandLine(),
                     "nothing to update: use --increment, --add, --remove, --assign, --enable, --disable or --clear");
         }
-        Map<String, String> headers = consistency.headers(acknowledgements);
+        Map<String, String> headers = consistency.headers(writeQuorum);
         headers.put("Content-Type", Json.CONTENT_TYPE);
-        ClientOptions.Consistency.put(headers, "Coterie-Request-Id", requestId);
+        ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Request-Id", requestId);
         ApiClient api = client.client();
         api.request(
                         "POST",
-                        place.path(api, KeySpacePath.ORDINARY) + (force ? "?force=true" : ""),
+                        keyParameters.path(api, KeySpacePath.ORDINARY)
+                                + (force ? "?force=true" : ""),
                         headers,
                         update.toString().getBytes(UTF_8))
-                .successful();
+                .requireSuccess();
         return 0;
     }
 
-    private void split(String option, List<String> pairs, BiConsumer<String, String> consumer) {
+    private void forEachPair(
+            String option, List<String> pairs, BiConsumer<String, String> consumer) {
         for (String pair : pairs) {
             int equals = pair.indexOf('=');
             if (equals < 0) {
@@ -160,7 +160,7 @@ public final class UpdateCommand implements Subcommand {
     }
 
     private static void assign(ObjectNode registers, String field, String value) {
-        if (Json.isValue(value)) {
+        if (Json.isValidJson(value)) {
             registers.putRawValue(field, new RawValue(value));
         } else {
             registers.put(field, value);

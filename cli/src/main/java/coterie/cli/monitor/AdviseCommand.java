@@ -59,7 +59,7 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
     }
 
     private static String parameter(String name, @Nullable String value) {
-        return value == null ? "" : name + "=" + KeyParameters.encoded(value) + "&";
+        return value == null ? "" : name + "=" + KeyParameters.percentEncode(value) + "&";
     }
 
     @Override
@@ -74,18 +74,18 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                             + " are needed");
             return;
         }
-        Advice.Goal wish = advice.wish();
+        Advice.Goal goal = advice.wish();
         String percent =
-                BigDecimal.valueOf(wish.freshPercent()).stripTrailingZeros().toPlainString();
+                BigDecimal.valueOf(goal.freshPercent()).stripTrailingZeros().toPlainString();
         console.line(
                 ("R=%s W=%s is the cheapest of N=%s with %s %% of the reads fresh %s ms after a write,"
                                         + " by %s sampled writes")
                                 .formatted(
                                         cheapest.r(),
                                         cheapest.w(),
-                                        wish.n(),
+                                        goal.n(),
                                         percent,
-                                        wish.afterMillis(),
+                                        goal.afterMillis(),
                                         advice.samples())
                         + (advice.warning() == null ? "" : "; but " + advice.warning()));
         console.line("");
@@ -95,13 +95,15 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                 .column("STALE %", Advice.Setting::stalePercent)
                 .column("READ P99 MS", Advice.Setting::readP99Millis)
                 .column("WRITE P99 MS", Advice.Setting::writeP99Millis)
-                .column("STALE % AT ONCE: PREDICTED, SAMPLED", AdviseCommand::check)
+                .column(
+                        "STALE % AT ONCE: PREDICTED, SAMPLED",
+                        AdviseCommand::formatPredictedAndSampled)
                 .lines()
                 .forEach(console::line);
     }
 
-    private static String check(Advice.Setting setting) {
-        Advice.Check check = setting.check();
+    private static String formatPredictedAndSampled(Advice.Setting setting) {
+        Advice.StalenessComparison check = setting.check();
         return check == null ? "-" : check.predictedPercent() + ", " + check.sampledPercent();
     }
 }

@@ -24,11 +24,11 @@ final class RepairForecast {
             long hints =
                     reports.values().stream()
                             .flatMap(holder -> holder.hints().stream())
-                            .filter(held -> held.target().equals(id))
+                            .filter(targetHints -> targetHints.target().equals(id))
                             .mapToLong(HintsDocument.Target::hints)
                             .sum();
             backlogs.add(new Backlog(id, "hints", hints));
-            if (node.unverified().stream().anyMatch(one -> one.target().equals(id))
+            if (node.unverified().stream().anyMatch(partition -> partition.target().equals(id))
                     && cluster.change() == null) {
                 backlogs.add(
                         new Backlog(
@@ -44,20 +44,20 @@ final class RepairForecast {
     /** Extrapolates from the fullest member, since keys spread evenly over partitions. */
     private static long expectedKeys(
             ClusterDocument cluster, Map<String, NodeDocument> reports, String id) {
-        double share = share(cluster, id);
+        double share = fractionOfKeys(cluster, id);
         return (long)
                 reports.entrySet().stream()
-                        .filter(other -> share(cluster, other.getKey()) > 0)
+                        .filter(other -> fractionOfKeys(cluster, other.getKey()) > 0)
                         .mapToDouble(other ->
                                 other.getValue().storage().keys()
                                         * share
-                                        / share(cluster, other.getKey()))
+                                        / fractionOfKeys(cluster, other.getKey()))
                         .max()
                         .orElse(0);
     }
 
     /** The share of all keys that a member stores with three replicas. */
-    private static double share(ClusterDocument cluster, String id) {
+    private static double fractionOfKeys(ClusterDocument cluster, String id) {
         ClusterDocument.Member member = cluster.member(id);
         if (member == null) {
             return 0;
@@ -68,28 +68,28 @@ final class RepairForecast {
     }
 
     /** A line for each backlog that has shrunk. */
-    static List<String> lines(List<Backlog> earlier, List<Backlog> later, Duration between) {
+    static List<String> lines(List<Backlog> earlier, List<Backlog> later, Duration interval) {
         List<String> lines = new ArrayList<>();
-        for (Backlog now : later) {
-            for (Backlog before : earlier) {
-                long done = before.amount() - now.amount();
-                if (before.member().equals(now.member())
-                        && before.unit().equals(now.unit())
+        for (Backlog current : later) {
+            for (Backlog previous : earlier) {
+                long done = previous.amount() - current.amount();
+                if (previous.member().equals(current.member())
+                        && previous.unit().equals(current.unit())
                         && done > 0) {
                     long seconds =
                             (long)
                                     Math.ceil(
-                                            (double) now.amount()
+                                            (double) current.amount()
                                                     / done
-                                                    * between.toMillis()
+                                                    * interval.toMillis()
                                                     / 1_000);
                     lines.add(
                             "%s is catching up: %s %s to go, about %s left"
                                     .formatted(
-                                            now.member(),
-                                            now.amount(),
-                                            now.unit(),
-                                            PlanText.seconds(seconds)));
+                                            current.member(),
+                                            current.amount(),
+                                            current.unit(),
+                                            PlanText.formatSeconds(seconds)));
                 }
             }
         }

@@ -21,60 +21,62 @@ import org.jspecify.annotations.Nullable;
 final class ReplicationBacklog {
 
     /** So many partitions are named; a longer list says less at a glance than its length. */
-    private static final int NAMED_PARTITIONS = 6;
+    private static final int MAX_LISTED_PARTITIONS = 6;
 
-    private final List<Held> hints = new ArrayList<>();
-    private final List<Repair> repairs = new ArrayList<>();
-    private final Map<String, @Nullable Strong> strong = new LinkedHashMap<>();
+    private final List<HintRow> hints = new ArrayList<>();
+    private final List<RepairRow> repairs = new ArrayList<>();
+    private final Map<String, @Nullable Strong> strongByNode = new LinkedHashMap<>();
 
-    private record Held(String holder, HintsDocument.Target hints) {}
+    private record HintRow(String holder, HintsDocument.Target hints) {}
 
-    private record Repair(String id, String unverified, Object keys, @Nullable String verified) {}
+    private record RepairRow(
+            String id, String unverified, Object keys, @Nullable String verified) {}
 
     /** Takes in a member's response to {@code /v1/node}. */
     void add(String id, NodeDocument node) {
-        strong.put(id, node.strong());
-        node.hints().forEach(target -> hints.add(new Held(id, target)));
+        strongByNode.put(id, node.strong());
+        node.hints().forEach(target -> hints.add(new HintRow(id, target)));
         AntiEntropy antiEntropy = node.antiEntropy();
         long keys = antiEntropy.lastRound().keysRepaired();
         String verified =
                 antiEntropy.neverVerified() > 0
                         ? "not since startup or ring change"
                         : antiEntropy.oldestVerifiedAt();
-        repairs.add(new Repair(id, partitions(node.unverified()), keys, verified));
+        repairs.add(new RepairRow(id, partitions(node.unverified()), keys, verified));
     }
 
     /** Takes in that a member cannot be asked. */
-    void addSilent(String id) {
-        repairs.add(new Repair(id, "no response", "-", "-"));
+    void addUnresponsive(String id) {
+        repairs.add(new RepairRow(id, "no response", "-", "-"));
     }
 
     private static String partitions(List<HintsDocument.Unverified> unverified) {
         if (unverified.isEmpty()) {
             return "none";
         }
-        List<String> named =
+        List<String> listed =
                 unverified.stream()
-                        .limit(NAMED_PARTITIONS)
-                        .map(one -> one.target() + "/" + one.partition())
+                        .limit(MAX_LISTED_PARTITIONS)
+                        .map(entry -> entry.target() + "/" + entry.partition())
                         .toList();
         return unverified.size()
                 + ": "
-                + String.join(" ", named)
-                + (unverified.size() > NAMED_PARTITIONS ? " …" : "");
+                + String.join(" ", listed)
+                + (unverified.size() > MAX_LISTED_PARTITIONS ? " …" : "");
     }
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(hints.isEmpty() ? List.of("no hints") : hintLines());
         lines.add("");
         new TextTable<>(repairs)
-                .column("NODE", Repair::id)
-                .column("UNVERIFIED PARTITIONS", Repair::unverified)
-                .column("KEYS REPAIRED", Repair::keys)
-                .column("LAST FULL COMPARISON", Repair::verified)
+                .column("NODE", RepairRow::id)
+                .column("UNVERIFIED PARTITIONS", RepairRow::unverified)
+                .column("KEYS REPAIRED", RepairRow::keys)
+                .column("LAST FULL COMPARISON", RepairRow::verified)
                 .lines()
                 .forEach(lines::add);
-        if (strong.values().stream().anyMatch(one -> one != null && one.inUse())) {
+        if (strongByNode.values().stream()
+                .anyMatch(statistics -> statistics != null && statistics.inUse())) {
             lines.add("");
             addStrongKeys(lines);
         }
@@ -83,38 +85,42 @@ final class ReplicationBacklog {
 
     private List<String> hintLines() {
         return new TextTable<>(hints)
-                .column("HINTS FOR", held -> held.hints().target())
-                .column("HELD BY", Held::holder)
-                .column("HINTS", held -> held.hints().hints())
-                .column("BYTES", held -> held.hints().bytes())
-                .column("OLDEST", held -> held.hints().oldestAgeSeconds() + " s")
+                .column("HINTS FOR", row -> row.hints().target())
+                .column("HELD BY", HintRow::holder)
+                .column("HINTS", row -> row.hints().hints())
+                .column("BYTES", row -> row.hints().bytes())
+                .column("OLDEST", row -> row.hints().oldestAgeSeconds() + " s")
                 .lines();
     }
 
     private void addStrongKeys(List<String> lines) {
-        new TextTable<>(List.copyOf(strong.keySet()))
+        new TextTable<>(List.copyOf(strongByNode.keySet()))
                 .column("STRONG KEYS", id -> id)
-                .column("ROUNDS", figure(Strong::rounds))
-                .column("SECOND ROUNDS", figure(Strong::secondRounds))
-                .column("REFUSED", figure(Strong::refusedBallots))
-                .column("UNKNOWN", figure(Strong::unknownOutcomes))
-                .column("WAITING", figure(one -> one.status().waitingKeys()))
-                .column("UNREPAIRED", figure(one -> one.status().unrepairedKeys()))
-                .column("PARTITIONS TO LEARN", figure(one -> one.status().learningPartitions()))
+                .column("ROUNDS", strongColumn(Strong::rounds))
+                .column("SECOND ROUNDS", strongColumn(Strong::secondRounds))
+                .column("REFUSED", strongColumn(Strong::refusedBallots))
+                .column("UNKNOWN", strongColumn(Strong::unknownOutcomes))
+                .column("WAITING", strongColumn(statistics -> statistics.status().waitingKeys()))
+                .column(
+                        "UNREPAIRED",
+                        strongColumn(statistics -> statistics.status().unrepairedKeys()))
+                .column(
+                        "PARTITIONS TO LEARN",
+                        strongColumn(statistics -> statistics.status().learningPartitions()))
                 .lines()
                 .forEach(lines::add);
-        strong.forEach((id, one) -> {
-            if (one != null && one.status().lostPartitions() > 0) {
+        strongByNode.forEach((id, statistics) -> {
+            if (statistics != null && statistics.status().lostPartitions() > 0) {
                 lines.add(
                         id
                                 + " finds too few replicas of "
-                                + one.status().lostPartitions()
+                                + statistics.status().lostPartitions()
                                 + " partitions; if they are permanently lost, see './coterie accept-loss --help'");
             }
         });
     }
 
-    private Function<String, @Nullable Object> figure(Function<Strong, Object> field) {
-        return id -> Optional.ofNullable(strong.get(id)).map(field).orElse(null);
+    private Function<String, @Nullable Object> strongColumn(Function<Strong, Object> field) {
+        return id -> Optional.ofNullable(strongByNode.get(id)).map(field).orElse(null);
     }
 }

@@ -26,8 +26,10 @@ public final class RingCommand extends DocumentCommand<RingDocument> {
         }
         new TextTable<>(ring.partitions())
                 .column("PARTITION", RingDocument.Partition::id)
-                .column("PREFERENCE LIST", one -> String.join(" ", one.preferenceList()))
-                .column("WRITES ALSO", one -> String.join(" ", one.writesAlso()))
+                .column(
+                        "PREFERENCE LIST",
+                        partition -> String.join(" ", partition.preferenceList()))
+                .column("WRITES ALSO", partition -> String.join(" ", partition.writesAlso()))
                 .lines()
                 .forEach(console::line);
     }

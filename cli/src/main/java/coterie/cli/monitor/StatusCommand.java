@@ -44,7 +44,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     @Override
     public void print(ClusterDocument cluster, StandardOutput console) {
-        health().forEach(console::line);
+        healthLines().forEach(console::line);
         console.line(
                 "cluster %s, epoch %s, %s partitions"
                         .formatted(cluster.cluster(), cluster.epoch(), cluster.partitions()));
@@ -52,7 +52,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 .column("ID", Member::id)
                 .column("STATE", Member::state)
                 .column("REACHABLE", member -> member.reachable() ? "yes" : "no")
-                .column("VOTER", member -> voter(cluster, member))
+                .column("VOTER", member -> voterColumn(cluster, member))
                 .column("PARTITIONS", Member::partitions)
                 .column("WEIGHT", Member::weight)
                 .column("ZONE", Member::zone)
@@ -60,24 +60,26 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 .column("PEER", Member::peer)
                 .lines()
                 .forEach(console::line);
-        warnOfFewPartitions(cluster);
-        change(cluster).forEach(console::line);
+        warnIfTooFewPartitions(cluster);
+        ringChangeLines(cluster).forEach(console::line);
         console.line("");
         Map<String, ApiClient> nodes = connect(cluster);
-        Map<String, NodeDocument> reports = reports(nodes);
+        Map<String, NodeDocument> reports = fetchReports(nodes);
         long reportedNanos = System.nanoTime();
         backlog(cluster, reports).lines().forEach(console::line);
         forecast(cluster, nodes, reports, reportedNanos).forEach(console::line);
         console.line("");
         new TextTable<>(List.copyOf(reports.values()))
                 .column("STORAGE", NodeDocument::id)
-                .column("LIVE", node -> PlanText.bytes(node.storage().bytes()))
-                .column("RECLAIMABLE", node -> PlanText.bytes(node.storage().reclaimableBytes()))
+                .column("LIVE", node -> PlanText.formatBytes(node.storage().bytes()))
+                .column(
+                        "RECLAIMABLE",
+                        node -> PlanText.formatBytes(node.storage().reclaimableBytes()))
                 .lines()
                 .forEach(console::line);
     }
 
-    private static void warnOfFewPartitions(ClusterDocument cluster) {
+    private static void warnIfTooFewPartitions(ClusterDocument cluster) {
         long owners =
                 cluster.members().stream()
                         .filter(member -> !member.state().equals("removed"))
@@ -105,17 +107,17 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             return List.of();
         }
         LockSupport.parkNanos(FORECAST_INTERVAL.toNanos());
-        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, reports(nodes));
+        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, fetchReports(nodes));
         return RepairForecast.lines(
                 earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
     }
 
     /** The verdict, then its causes with what to do about each. */
-    private List<String> health() {
+    private List<String> healthLines() {
         // Not read as Safety, whose enum would reject a verdict that only a newer node knows.
         JsonNode safety;
         try {
-            safety = client().document("/v1/cluster/safety");
+            safety = client().getJson("/v1/cluster/safety");
         } catch (UnreachableException | ProblemException e) {
             return List.of("health: unknown", "  " + e.getMessage());
         }
@@ -124,7 +126,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return lines;
     }
 
-    private static String voter(ClusterDocument cluster, Member member) {
+    private static String voterColumn(ClusterDocument cluster, Member member) {
         if (member.id().equals(cluster.leader())) {
             return "leads";
         }
@@ -132,7 +134,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     }
 
     /** What is in progress, and what a change has left to do. */
-    private static List<String> change(ClusterDocument cluster) {
+    private static List<String> ringChangeLines(ClusterDocument cluster) {
         List<String> lines = new ArrayList<>();
         if (cluster.change() != null) {
             lines.add("");
@@ -161,7 +163,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         for (Member member : cluster.members()) {
             NodeDocument report = reports.get(member.id());
             if (report == null) {
-                backlog.addSilent(member.id());
+                backlog.addUnresponsive(member.id());
             } else {
                 backlog.add(member.id(), report);
             }
@@ -170,7 +172,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     }
 
     private Map<String, ApiClient> connect(ClusterDocument cluster) {
-        MemberClients clients = members();
+        MemberClients clients = memberClients();
         Map<String, ApiClient> nodes = new LinkedHashMap<>();
         for (Member member : cluster.members()) {
             try {
@@ -185,7 +187,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     }
 
     /** The reports of the members that respond. */
-    private static Map<String, NodeDocument> reports(Map<String, ApiClient> nodes) {
+    private static Map<String, NodeDocument> fetchReports(Map<String, ApiClient> nodes) {
         Map<String, NodeDocument> reports = new LinkedHashMap<>();
         nodes.forEach((id, node) -> {
             try {

@@ -63,7 +63,7 @@ public final class TopCommand implements Subcommand {
     private long count = Long.MAX_VALUE;
 
     private final Map<String, ApiClient> nodes = new ConcurrentHashMap<>();
-    private final Map<String, String> obstacles = new ConcurrentSkipListMap<>();
+    private final Map<String, String> connectionErrors = new ConcurrentSkipListMap<>();
 
     @Override
     public Integer call() throws InterruptedException {
@@ -71,29 +71,31 @@ public final class TopCommand implements Subcommand {
             throw new ParameterException(
                     command.commandLine(), "--count '" + count + "' is less than 0");
         }
-        ApiClient any = new ApiClient(client.builder().timeout(TIMEOUT).build());
-        SortedMap<String, String> members = any.members();
-        MemberClients clients = client.members(any);
-        Map<String, Scrape> before = scrape(clients, members);
-        for (long shown = 0; shown < count; shown++) {
+        ApiClient api = new ApiClient(client.builder().timeout(TIMEOUT).build());
+        SortedMap<String, String> members = api.memberAddresses();
+        MemberClients clients = client.memberClients(api);
+        Map<String, MetricsScrape> previous = scrape(clients, members);
+        for (long update = 0; update < count; update++) {
             Thread.sleep(interval);
-            Map<String, Scrape> now = scrape(clients, members);
+            Map<String, MetricsScrape> current = scrape(clients, members);
             List<Row> rows = new ArrayList<>();
             for (String id : members.keySet()) {
-                rows.add(Row.of(id, before.get(id), now.get(id)));
+                rows.add(Row.of(id, previous.get(id), current.get(id)));
             }
             System.out.print(
-                    StandardOutput.isTerminal() ? "\u001b[H\u001b[2J" : shown > 0 ? "\n" : "");
+                    StandardOutput.isTerminal() ? "\u001b[H\u001b[2J" : update > 0 ? "\n" : "");
             lines(rows).forEach(System.out::println);
-            obstacles.values().forEach(text -> System.err.println("coterie: warning: " + text));
-            StandardOutput.check();
-            before = now;
+            connectionErrors
+                    .values()
+                    .forEach(text -> System.err.println("coterie: warning: " + text));
+            StandardOutput.requireNoWriteError();
+            previous = current;
         }
         return 0;
     }
 
-    private Map<String, Scrape> scrape(MemberClients clients, Map<String, String> members) {
-        Map<String, Scrape> scrapes = new ConcurrentHashMap<>();
+    private Map<String, MetricsScrape> scrape(MemberClients clients, Map<String, String> members) {
+        Map<String, MetricsScrape> scrapes = new ConcurrentHashMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             // A member that fails has no scrape, and its row says so.
             members.forEach((id, address) -> {
@@ -103,19 +105,19 @@ public final class TopCommand implements Subcommand {
         return scrapes;
     }
 
-    private Scrape scrape(MemberClients clients, String id, String address) {
+    private MetricsScrape scrape(MemberClients clients, String id, String address) {
         ApiClient node = nodes.get(id);
         if (node == null) {
             try {
                 node = clients.connect(id, address).withTimeout(TIMEOUT);
             } catch (ProblemException e) {
-                obstacles.put(id, String.valueOf(e.getMessage()));
+                connectionErrors.put(id, String.valueOf(e.getMessage()));
                 throw e;
             }
             nodes.put(id, node);
-            obstacles.remove(id);
+            connectionErrors.remove(id);
         }
-        return Scrape.of(new String(node.get("/metrics").successful().body(), UTF_8));
+        return MetricsScrape.of(new String(node.get("/metrics").requireSuccess().body(), UTF_8));
     }
 
     static List<String> lines(List<Row> rows) {
@@ -126,41 +128,47 @@ public final class TopCommand implements Subcommand {
                 .column("WRITES/S", row -> row.rate(OPERATIONS, WRITES))
                 .column("5XX/S", row -> row.rate("coterie_http_requests_seconds_count", "5xx"))
                 .column("429/S", row -> row.rate("coterie_http_overloaded_total", ""))
-                .column("P50 MS", row -> row.millis(0.5))
-                .column("P99 MS", row -> row.millis(0.99))
-                .column("CLIENTS", row -> row.level("coterie_http_connections", "", 1))
-                .column("KEYS", row -> row.level("coterie_storage_keys", "", 1))
-                .column("HINTS", row -> row.level("coterie_hints", "", 1))
-                .column("CPU %", row -> row.level("process_cpu_usage", "", 100))
-                .column("HEAP MB", row -> row.level("jvm_memory_used_bytes", "\"heap", 1e-6))
+                .column("P50 MS", row -> row.latencyMillis(0.5))
+                .column("P99 MS", row -> row.latencyMillis(0.99))
+                .column("CLIENTS", row -> row.gauge("coterie_http_connections", "", 1))
+                .column("KEYS", row -> row.gauge("coterie_storage_keys", "", 1))
+                .column("HINTS", row -> row.gauge("coterie_hints", "", 1))
+                .column("CPU %", row -> row.gauge("process_cpu_usage", "", 100))
+                .column("HEAP MB", row -> row.gauge("jvm_memory_used_bytes", "\"heap", 1e-6))
                 .lines();
     }
 
     /** A member's metrics and their growth. Without a measured interval, its figures are blank. */
-    record Row(String id, @Nullable Scrape now, Scrape grown, double seconds) {
+    record Row(String id, @Nullable MetricsScrape current, MetricsScrape delta, double seconds) {
 
-        static Row of(String id, @Nullable Scrape before, @Nullable Scrape now) {
-            Scrape grown = before == null || now == null ? new Scrape(Map.of()) : now.since(before);
-            return new Row(id, now, grown, grown.sum("process_uptime_seconds", ""));
+        static Row of(
+                String id, @Nullable MetricsScrape previous, @Nullable MetricsScrape current) {
+            MetricsScrape delta =
+                    previous == null || current == null
+                            ? new MetricsScrape(Map.of())
+                            : current.increaseSince(previous);
+            return new Row(id, current, delta, delta.sum("process_uptime_seconds", ""));
         }
 
         String state() {
-            if (now == null || seconds <= 0) {
-                return now == null ? "silent" : "back";
+            if (current == null || seconds <= 0) {
+                return current == null ? "silent" : "back";
             }
-            return now.sum("coterie_ready", "") > 0 ? "ready" : "not-ready";
+            return current.sum("coterie_ready", "") > 0 ? "ready" : "not-ready";
         }
 
         Object rate(String name, String labels) {
-            return seconds <= 0 ? "" : Math.round(grown.sum(name, labels) / seconds);
+            return seconds <= 0 ? "" : Math.round(delta.sum(name, labels) / seconds);
         }
 
-        Object level(String name, String labels, double factor) {
-            return now == null || seconds <= 0 ? "" : Math.round(factor * now.sum(name, labels));
+        Object gauge(String name, String labels, double factor) {
+            return current == null || seconds <= 0
+                    ? ""
+                    : Math.round(factor * current.sum(name, labels));
         }
 
-        String millis(double share) {
-            double bound = grown.quantile(share) * 1_000;
+        String latencyMillis(double quantile) {
+            double bound = delta.latencyQuantileSeconds(quantile) * 1_000;
             String text = Double.isNaN(bound) ? "-" : Double.toString(bound);
             return seconds <= 0 ? "" : text.replaceFirst("\\.0$", "");
         }

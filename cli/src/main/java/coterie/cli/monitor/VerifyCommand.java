@@ -53,7 +53,7 @@ public final class VerifyCommand implements Subcommand {
             paramLabel = "TIME",
             converter = DurationConverter.class,
             description = "how long replicas may take to converge afterwards (default: 60s)")
-    private Duration settle = Duration.ofSeconds(60);
+    private Duration convergenceTimeout = Duration.ofSeconds(60);
 
     @Option(
             names = "--rate",
@@ -89,8 +89,8 @@ public final class VerifyCommand implements Subcommand {
             throw new ParameterException(
                     command.commandLine(), "--rate '" + rate + "' is not from 1 to " + MAX_RATE);
         }
-        ApiClient any = client.client();
-        if (!any.properties(bucket).path("conflict").asText().equals("siblings")) {
+        ApiClient api = client.client();
+        if (!api.bucketProperties(bucket).path("conflict").asText().equals("siblings")) {
             throw new ProblemException(
                     "not-verified: "
                             + bucket
@@ -98,44 +98,44 @@ public final class VerifyCommand implements Subcommand {
                             + " choose another --bucket");
         }
         if (withFeed
-                && any.properties(bucket) instanceof ObjectNode properties
+                && api.bucketProperties(bucket) instanceof ObjectNode properties
                 && !properties.has("changes")) {
-            any.request(
+            api.request(
                             "PUT",
-                            "/v1/buckets/" + KeyParameters.encoded(bucket),
+                            "/v1/buckets/" + KeyParameters.percentEncode(bucket),
                             Map.of(),
                             properties.put("changes", "1d").toString().getBytes(UTF_8))
-                    .successful();
+                    .requireSuccess();
         }
-        Coterie given = client.builder().timeout(Duration.ofSeconds(10)).attempts(3).build();
-        String cluster = any.cluster();
+        Coterie urlClient = client.builder().timeout(Duration.ofSeconds(10)).attempts(3).build();
+        String clusterId = api.clusterId();
         String[] members =
-                any.members().values().stream()
-                        .filter(address -> isOf(cluster, given, address))
+                api.memberAddresses().values().stream()
+                        .filter(address -> reachesCluster(clusterId, urlClient, address))
                         .toArray(String[]::new);
         System.err.println(
                 "verifying through " + (members.length == 0 ? "--url" : String.join(" ", members)));
         Canary canary =
                 new Canary(
-                        members.length == 0 ? given : given.at(members),
+                        members.length == 0 ? urlClient : urlClient.at(members),
                         bucket,
                         !withoutStrong,
                         withFeed,
                         withMaps);
-        long end = System.nanoTime() + duration.toNanos();
-        canary.load(rate, () -> System.nanoTime() - end < 0);
-        VerificationResults findings = canary.conclude(settle);
-        findings.lines().forEach(System.out::println);
-        return findings.areGood() ? 0 : 1;
+        long deadlineNanos = System.nanoTime() + duration.toNanos();
+        canary.runLoad(rate, () -> System.nanoTime() - deadlineNanos < 0);
+        VerificationResults results = canary.runFinalChecks(convergenceTimeout);
+        results.reportLines().forEach(System.out::println);
+        return results.hasPassed() ? 0 : 1;
     }
 
     /**
      * Behind a tunnel or a load balancer, a member's own address leads nowhere, or to another
      * cluster.
      */
-    private static boolean isOf(String cluster, Coterie given, String address) {
+    private static boolean reachesCluster(String clusterId, Coterie urlClient, String address) {
         try {
-            return new ApiClient(given).at(address).cluster().equals(cluster);
+            return new ApiClient(urlClient).forAddress(address).clusterId().equals(clusterId);
         } catch (UnreachableException | ProblemException _) {
             return false;
         }

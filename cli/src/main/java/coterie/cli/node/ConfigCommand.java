@@ -54,10 +54,13 @@ public final class ConfigCommand {
             SettingSources sources = node.sources();
             var _ = Settings.from(sources);
             new TextTable<>(List.of(Setting.values()))
-                    .column("# setting", one -> line(one, sources.text(one)))
+                    .column("# setting", setting -> line(setting, sources.text(setting)))
                     .column(
                             "# from",
-                            one -> sources.text(one) == null ? "" : "# " + sources.origin(one))
+                            setting ->
+                                    sources.text(setting) == null
+                                            ? ""
+                                            : "# " + sources.origin(setting))
                     .lines()
                     .forEach(System.out::println);
             return 0;

@@ -97,28 +97,28 @@ public final class DevCommand implements Subcommand {
             }
         }
         Settings settings = Settings.from(sources);
-        Logging.follow(settings.telemetry());
-        Path given = data;
-        Path directory = given != null ? given : temporary();
-        if (given == null) {
+        Logging.apply(settings.telemetry());
+        Path configuredDirectory = data;
+        Path directory = configuredDirectory != null ? configuredDirectory : createTempDirectory();
+        if (configuredDirectory == null) {
             System.err.println(
                     "coterie: data is in the temporary directory "
                             + directory
                             + ", which is deleted on exit");
         }
         LocalCluster cluster =
-                new LocalCluster(nodes, httpPort, directory, settings, NodeRuntime.host());
-        NodeRuntime.ShutdownHook end =
+                new LocalCluster(nodes, httpPort, directory, settings, NodeRuntime.hostContext());
+        NodeRuntime.ShutdownHook shutdown =
                 new NodeRuntime.ShutdownHook(() -> {
                     cluster.stop();
-                    if (given == null) {
-                        remove(directory);
+                    if (configuredDirectory == null) {
+                        deleteRecursively(directory);
                     }
                 });
         try {
             cluster.start();
         } catch (StartException e) {
-            end.status(ExitStatus.FAILED);
+            shutdown.setStatus(ExitStatus.FAILED);
             throw e;
         }
         Logging.flush();
@@ -127,10 +127,10 @@ public final class DevCommand implements Subcommand {
         if (StandardOutput.isTerminal()) {
             printFirstSteps(cluster.urls());
         }
-        Thread prompt = new Thread(() -> takeCommands(cluster, end), "prompt");
+        Thread prompt = new Thread(() -> readCommands(cluster, shutdown), "prompt");
         prompt.setDaemon(true);
         prompt.start();
-        end.await();
+        shutdown.await();
         return 0;
     }
 
@@ -148,7 +148,7 @@ public final class DevCommand implements Subcommand {
                 urls.getFirst(), urls.getLast(), PROMPT_COMMANDS);
     }
 
-    private Path temporary() {
+    private Path createTempDirectory() {
         try {
             return Files.createTempDirectory("coterie-dev-");
         } catch (IOException e) {
@@ -162,15 +162,15 @@ public final class DevCommand implements Subcommand {
     }
 
     /** Ends with standard input, which may well be closed from the start; the cluster goes on. */
-    private static void takeCommands(LocalCluster cluster, NodeRuntime.ShutdownHook end) {
+    private static void readCommands(LocalCluster cluster, NodeRuntime.ShutdownHook shutdown) {
         try (BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 if (line.strip().equals("quit")) {
-                    end.ask();
+                    shutdown.request();
                     return;
                 }
-                take(line.strip(), cluster);
+                runCommand(line.strip(), cluster);
             }
         } catch (IOException e) {
             System.err.println("coterie: standard input cannot be read: " + e.getMessage());
@@ -179,7 +179,7 @@ public final class DevCommand implements Subcommand {
         }
     }
 
-    private static void take(String line, LocalCluster cluster) throws InterruptedException {
+    private static void runCommand(String line, LocalCluster cluster) throws InterruptedException {
         String[] words = line.split("\\s+", -1);
         String name = words.length == 2 ? words[1] : "";
         NodeId node =
@@ -187,13 +187,13 @@ public final class DevCommand implements Subcommand {
                         .filter(id -> id.value().equals(name))
                         .findFirst()
                         .orElse(null);
-        boolean ofNode = words[0].equals("kill") || words[0].equals("start");
+        boolean needsNode = words[0].equals("kill") || words[0].equals("start");
         if (line.isEmpty()) {
             return;
         }
         if (words[0].equals("status") && words.length == 1) {
             status(cluster).forEach(System.out::println);
-        } else if (ofNode && node == null) {
+        } else if (needsNode && node == null) {
             System.out.println("name one of the nodes " + cluster.nodes());
         } else if (words[0].equals("kill") && node != null) {
             kill(node, cluster);
@@ -206,7 +206,7 @@ public final class DevCommand implements Subcommand {
     }
 
     private static void kill(NodeId node, LocalCluster cluster) {
-        if (cluster.running(node) == null) {
+        if (cluster.runningServer(node) == null) {
             System.out.println(node + " is not running");
         } else {
             cluster.kill(node);
@@ -215,7 +215,7 @@ public final class DevCommand implements Subcommand {
     }
 
     private static void start(NodeId node, LocalCluster cluster) throws InterruptedException {
-        if (cluster.running(node) != null) {
+        if (cluster.runningServer(node) != null) {
             System.out.println(node + " is already running");
             return;
         }
@@ -231,7 +231,7 @@ public final class DevCommand implements Subcommand {
         List<NodeId> nodes = cluster.nodes();
         return new TextTable<>(nodes)
                 .column("NODE", NodeId::value)
-                .column("STATE", node -> state(cluster.running(node)))
+                .column("STATE", node -> state(cluster.runningServer(node)))
                 .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)))
                 .lines();
     }
@@ -240,7 +240,7 @@ public final class DevCommand implements Subcommand {
         return server == null ? "killed" : server.isReady() ? "serving" : "starting";
     }
 
-    private static void remove(Path directory) {
+    private static void deleteRecursively(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             files.sorted(Comparator.reverseOrder())
                     .forEach(file -> {

@@ -25,11 +25,11 @@ public final class NodeRuntime {
     private NodeRuntime() {}
 
     /** Gives the command a flag for each setting. Its help lists them by topic. */
-    public static void addSettings(CommandLine line, boolean ofOneNode) {
-        List<OptionSpec> others = List.copyOf(line.getCommandSpec().options());
+    public static void addSettings(CommandLine line, boolean includePerNodeSettings) {
+        List<OptionSpec> commandOptions = List.copyOf(line.getCommandSpec().options());
         Map<Setting.Topic, List<OptionSpec>> settings = new EnumMap<>(Setting.Topic.class);
         for (Setting setting : Setting.values()) {
-            if (ofOneNode || !setting.isOfOneNode()) {
+            if (includePerNodeSettings || !setting.isNodeSpecific()) {
                 OptionSpec option = option(setting);
                 line.getCommandSpec().addOption(option);
                 settings.computeIfAbsent(setting.topic(), _ -> new ArrayList<>()).add(option);
@@ -40,7 +40,7 @@ public final class NodeRuntime {
                         UsageMessageSpec.SECTION_KEY_OPTION_LIST,
                         help -> {
                             StringBuilder list = new StringBuilder();
-                            list.append(help.optionListExcludingGroups(others));
+                            list.append(help.optionListExcludingGroups(commandOptions));
                             settings.forEach((topic, options) ->
                                     list.append("\n" + topic.title() + ":\n")
                                             .append(help.optionListExcludingGroups(options)));
@@ -49,14 +49,14 @@ public final class NodeRuntime {
     }
 
     private static OptionSpec option(Setting setting) {
-        String standard =
-                setting.standard() == null ? "" : " (default: " + setting.standard() + ")";
+        String defaultText =
+                setting.defaultValue() == null ? "" : " (default: " + setting.defaultValue() + ")";
         return OptionSpec.builder("--" + setting.key())
                 .type(String.class)
-                .arity(setting.isSwitch() ? "0..1" : "1")
-                .fallbackValue(setting.isSwitch() ? "true" : "")
+                .arity(setting.isBoolean() ? "0..1" : "1")
+                .fallbackValue(setting.isBoolean() ? "true" : "")
                 .paramLabel("VALUE")
-                .description(setting.meaning().replace("%", "%%") + standard)
+                .description(setting.description().replace("%", "%%") + defaultText)
                 .build();
     }
 
@@ -65,18 +65,18 @@ public final class NodeRuntime {
      * (docs/decisions.md). A broken invariant ends the process, so that nothing acts on a state
      * gone wrong.
      */
-    static HostContext host() throws IOException {
+    static HostContext hostContext() throws IOException {
         return new HostContext(
                 Math.max(1, Runtime.getRuntime().availableProcessors() - 1),
                 BuildVersion.current(),
-                broken -> {
+                error -> {
                     System.getLogger(NodeRuntime.class.getName())
                             .log(
                                     System.Logger.Level.ERROR,
                                     "an invariant was violated; the process exits",
-                                    broken);
+                                    error);
                     // The other event loops still run, so the wait is short.
-                    Logging.flushed(FATAL_FLUSH_TIMEOUT).join();
+                    Logging.whenFlushed(FATAL_FLUSH_TIMEOUT).join();
                     Runtime.getRuntime().halt(ExitStatus.FAILED.code());
                 });
     }
@@ -93,18 +93,18 @@ public final class NodeRuntime {
     static final class ShutdownHook {
 
         private final AtomicInteger status = new AtomicInteger();
-        private final CountDownLatch asked = new CountDownLatch(1);
+        private final CountDownLatch requested = new CountDownLatch(1);
 
         /**
          * Runs the ending when a signal comes or the program exits, and then halts with the status.
          */
-        ShutdownHook(ShutdownAction ending) {
+        ShutdownHook(ShutdownAction action) {
             Runtime.getRuntime()
                     .addShutdownHook(
                             new Thread(
                                     () -> {
                                         try {
-                                            ending.run();
+                                            action.run();
                                         } catch (InterruptedException | RuntimeException e) {
                                             System.getLogger(NodeRuntime.class.getName())
                                                     .log(
@@ -112,7 +112,7 @@ public final class NodeRuntime {
                                                             "the node did not stop cleanly",
                                                             e);
                                             status.compareAndSet(
-                                                    ExitStatus.DONE.code(),
+                                                    ExitStatus.SUCCESS.code(),
                                                     ExitStatus.FAILED.code());
                                         }
                                         Logging.flush();
@@ -124,17 +124,17 @@ public final class NodeRuntime {
         }
 
         /** From now on the process ends with this status. */
-        void status(ExitStatus value) {
+        void setStatus(ExitStatus value) {
             status.set(value.code());
         }
 
         /** Lets {@link #await} return. */
-        void ask() {
-            asked.countDown();
+        void request() {
+            requested.countDown();
         }
 
         void await() throws InterruptedException {
-            asked.await();
+            requested.await();
         }
     }
 }

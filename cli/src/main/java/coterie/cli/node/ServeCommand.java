@@ -39,10 +39,10 @@ public final class ServeCommand implements Subcommand {
     @Override
     public Integer call() throws StartException, InterruptedException, IOException {
         NameLookup.disableCaching();
-        Configuration told = node.configuration();
-        Logging.follow(told.settings().telemetry());
+        Configuration configuration = node.configuration();
+        Logging.apply(configuration.settings().telemetry());
         AtomicReference<@Nullable Server> running = new AtomicReference<>();
-        NodeRuntime.ShutdownHook end =
+        NodeRuntime.ShutdownHook shutdown =
                 new NodeRuntime.ShutdownHook(() -> {
                     Server server = running.get();
                     if (server != null) {
@@ -50,18 +50,19 @@ public final class ServeCommand implements Subcommand {
                     }
                 });
         try {
-            HostContext host = NodeRuntime.host().with(farewell -> leave(farewell, end));
-            Server server = Server.start(told.identity(), told.settings(), host);
+            HostContext host =
+                    NodeRuntime.hostContext().with(notice -> onRemoval(notice, shutdown));
+            Server server = Server.start(configuration.identity(), configuration.settings(), host);
             running.set(server);
             if (server.awaitReady()) {
                 Logging.flush();
                 System.out.println("ready " + server.url());
                 System.out.flush();
             }
-            end.await();
+            shutdown.await();
             return 0;
         } catch (StartException | RuntimeException e) {
-            end.status(ExitStatus.FAILED);
+            shutdown.setStatus(ExitStatus.FAILED);
             if (!node.logsJson()) {
                 throw e;
             }
@@ -71,31 +72,31 @@ public final class ServeCommand implements Subcommand {
     }
 
     /** Runs on an event loop, and must end the process even if nobody reads standard error. */
-    private void leave(RemovalNotice farewell, NodeRuntime.ShutdownHook end) {
-        end.status(
-                switch (farewell.kind()) {
-                    case IN_ORDER -> ExitStatus.DONE;
-                    case GIVEN_UP -> ExitStatus.NO_MEMBER;
-                    case FORGETFUL, RUNS_TWICE -> ExitStatus.FAILED;
+    private void onRemoval(RemovalNotice notice, NodeRuntime.ShutdownHook shutdown) {
+        shutdown.setStatus(
+                switch (notice.kind()) {
+                    case LEFT_GRACEFULLY -> ExitStatus.SUCCESS;
+                    case REMOVED -> ExitStatus.REMOVED_FROM_CLUSTER;
+                    case BOOTSTRAPPED_AGAIN, DUPLICATE_PROCESS -> ExitStatus.FAILED;
                 });
         var _ =
                 CompletableFuture.runAsync(
-                                () -> announce(farewell), Thread.ofPlatform().daemon()::start)
+                                () -> announce(notice), Thread.ofPlatform().daemon()::start)
                         .orTimeout(2 * Logging.FLUSH_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                        .whenComplete((_, _) -> end.ask());
+                        .whenComplete((_, _) -> shutdown.request());
     }
 
-    private void announce(RemovalNotice farewell) {
+    private void announce(RemovalNotice notice) {
         if (node.logsJson()) {
             LoggerFactory.getLogger(ServeCommand.class)
                     .atLevel(
-                            farewell.kind() == RemovalNotice.Kind.IN_ORDER
+                            notice.kind() == RemovalNotice.Kind.LEFT_GRACEFULLY
                                     ? Level.INFO
                                     : Level.ERROR)
-                    .log(farewell.words());
+                    .log(notice.message());
         } else {
             Logging.flush();
-            System.err.println("coterie: " + farewell.words());
+            System.err.println("coterie: " + notice.message());
         }
     }
 }

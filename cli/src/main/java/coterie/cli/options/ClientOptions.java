@@ -87,14 +87,14 @@ public final class ClientOptions {
         return new ApiClient(builder().build());
     }
 
-    public MemberClients members(ApiClient any) {
+    public MemberClients memberClients(ApiClient anyNode) {
         String[] urls = urls();
         return new MemberClients(
-                any,
+                anyNode,
                 urls.length == 1
-                        ? List.of(any)
+                        ? List.of(anyNode)
                         : Arrays.stream(urls)
-                                .map(one -> new ApiClient(builder(one).build()))
+                                .map(nodeUrl -> new ApiClient(builder(nodeUrl).build()))
                                 .toList());
     }
 
@@ -120,21 +120,21 @@ public final class ClientOptions {
     }
 
     private Credentials readCredentials() throws GeneralSecurityException {
-        StandardStream.requireOneReader(command.commandLine());
-        String named = System.getenv("COTERIE_CA");
-        Path authorities = ca != null || named == null ? ca : Path.of(named);
+        StandardStream.requireAtMostOneStdinArgument(command.commandLine());
+        String environmentCa = System.getenv("COTERIE_CA");
+        Path caFile = ca != null || environmentCa == null ? ca : Path.of(environmentCa);
         return new Credentials(
                 tokenFile == null
                         ? System.getenv("COTERIE_TOKEN")
                         : read(tokenFile, Secrets::read).lines().getFirst(),
-                authorities == null && cert == null && certKey == null ? null : tls(authorities));
+                caFile == null && cert == null && certKey == null ? null : tls(caFile));
     }
 
-    private SSLContext tls(@Nullable Path authorities) throws GeneralSecurityException {
+    private SSLContext tls(@Nullable Path caFile) throws GeneralSecurityException {
         KeyManager[] keys = null;
         if (cert != null && certKey != null) {
             List<X509Certificate> chain = read(cert, Pem::certificates);
-            keys = read(certKey, file -> Pem.keys(chain, file)).getKeyManagers();
+            keys = read(certKey, file -> Pem.keyManagers(chain, file)).getKeyManagers();
         } else if (cert != null || certKey != null) {
             throw new ParameterException(
                     command.commandLine(), "--cert and --cert-key must be given together");
@@ -142,14 +142,14 @@ public final class ClientOptions {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(
                 keys,
-                authorities == null ? null : read(authorities, Pem::authorities).getTrustManagers(),
+                caFile == null ? null : read(caFile, Pem::trustManagers).getTrustManagers(),
                 null);
         return context;
     }
 
     private <T> T read(Path file, Codec.Conversion<Path, T> reader) {
         try {
-            return reader.apply(StandardStream.readable(file));
+            return reader.apply(StandardStream.resolveForReading(file));
         } catch (IOException e) {
             throw new ParameterException(
                     command.commandLine(), "cannot use " + file + ": " + FileProblem.reason(e), e);
@@ -158,14 +158,14 @@ public final class ClientOptions {
 
     private String[] urls() {
         String environment = System.getenv("COTERIE_URL");
-        String given = url != null ? url : environment != null ? environment : DEFAULT_URL;
-        String[] urls = given.split(",", -1);
+        String urlList = url != null ? url : environment != null ? environment : DEFAULT_URL;
+        String[] urls = urlList.split(",", -1);
         if (!Arrays.stream(urls).allMatch(ClientOptions::isUrl)) {
             throw new ParameterException(
                     command.commandLine(),
                     (url != null ? "--url" : "COTERIE_URL")
                             + " '"
-                            + given
+                            + urlList
                             + "' is not http://HOST:PORT");
         }
         return urls;
@@ -216,29 +216,30 @@ public final class ClientOptions {
 
         private Map<String, String> headers() {
             Map<String, String> headers = new LinkedHashMap<>();
-            put(headers, "Coterie-Consistency", session ? "session" : null);
-            put(headers, "Coterie-N", n);
-            put(headers, "Coterie-Quorum", quorum);
-            put(headers, "Coterie-Context", context);
-            put(headers, "Coterie-Timeout-Ms", timeoutMs);
+            putIfNotNull(headers, "Coterie-Consistency", session ? "session" : null);
+            putIfNotNull(headers, "Coterie-N", n);
+            putIfNotNull(headers, "Coterie-Quorum", quorum);
+            putIfNotNull(headers, "Coterie-Context", context);
+            putIfNotNull(headers, "Coterie-Timeout-Ms", timeoutMs);
             return headers;
         }
 
         /** The headers of a read that waits for so many replies. */
-        public Map<String, String> headers(Replies replies) {
+        public Map<String, String> headers(ReadQuorum readQuorum) {
             Map<String, String> headers = headers();
-            put(headers, "Coterie-R", replies.r);
+            putIfNotNull(headers, "Coterie-R", readQuorum.r);
             return headers;
         }
 
         /** The headers of a write that waits for so many acknowledgements. */
-        public Map<String, String> headers(Acknowledgements acknowledgements) {
+        public Map<String, String> headers(WriteQuorum writeQuorum) {
             Map<String, String> headers = headers();
-            put(headers, "Coterie-W", acknowledgements.w);
+            putIfNotNull(headers, "Coterie-W", writeQuorum.w);
             return headers;
         }
 
-        public static void put(Map<String, String> headers, String name, @Nullable String value) {
+        public static void putIfNotNull(
+                Map<String, String> headers, String name, @Nullable String value) {
             if (value != null) {
                 headers.put(name, value);
             }
@@ -261,7 +262,7 @@ public final class ClientOptions {
     }
 
     /** The option of the commands that read. */
-    public static final class Replies {
+    public static final class ReadQuorum {
 
         @Option(
                 names = "--r",
@@ -277,16 +278,16 @@ public final class ClientOptions {
         }
 
         /** The R of a command that must find all keys, or null for strong keys. */
-        public @Nullable String orOverlapping(
+        public @Nullable String quorumForListing(
                 ApiClient api, KeySpacePath space, String bucket, Timeout timeout) {
             return r != null || space == KeySpacePath.STRONG
                     ? r
-                    : api.overlappingR(bucket, timeout.headers());
+                    : api.overlappingReadQuorum(bucket, timeout.headers());
         }
     }
 
     /** The option of the commands that write. */
-    public static final class Acknowledgements {
+    public static final class WriteQuorum {
 
         @Option(
                 names = "--w",
@@ -300,9 +301,9 @@ public final class ClientOptions {
     /** The options of the commands that read and write many keys. */
     public static final class Quorums {
 
-        @Mixin private final Replies replies = new Replies();
+        @Mixin private final ReadQuorum readQuorum = new ReadQuorum();
 
-        @Mixin private final Acknowledgements acknowledgements = new Acknowledgements();
+        @Mixin private final WriteQuorum writeQuorum = new WriteQuorum();
 
         @Mixin private final Timeout timeout = new Timeout();
 
@@ -313,16 +314,16 @@ public final class ClientOptions {
         private boolean session;
 
         public Map<String, String> headers() {
-            Map<String, String> headers = new LinkedHashMap<>(timeout());
-            Consistency.put(headers, "Coterie-Consistency", session ? "session" : null);
-            Consistency.put(headers, "Coterie-Quorum", quorum);
-            Consistency.put(headers, "Coterie-R", replies.r);
-            Consistency.put(headers, "Coterie-W", acknowledgements.w);
+            Map<String, String> headers = new LinkedHashMap<>(timeoutHeaders());
+            Consistency.putIfNotNull(headers, "Coterie-Consistency", session ? "session" : null);
+            Consistency.putIfNotNull(headers, "Coterie-Quorum", quorum);
+            Consistency.putIfNotNull(headers, "Coterie-R", readQuorum.r);
+            Consistency.putIfNotNull(headers, "Coterie-W", writeQuorum.w);
             return headers;
         }
 
         /** The only header that also applies to strong keys. */
-        public Map<String, String> timeout() {
+        public Map<String, String> timeoutHeaders() {
             return timeout.headers();
         }
     }

@@ -26,7 +26,7 @@ public abstract class DocumentCommand<T> implements Subcommand {
 
     @Override
     public final Integer call() {
-        byte[] document = client.client().get(path + query()).successful().body();
+        byte[] document = client.client().get(path + query()).requireSuccess().body();
         try (StandardOutput console = new StandardOutput()) {
             if (json) {
                 console.write(document);
@@ -47,8 +47,8 @@ public abstract class DocumentCommand<T> implements Subcommand {
         return client.client();
     }
 
-    public final MemberClients members() {
-        return client.members(client());
+    public final MemberClients memberClients() {
+        return client.memberClients(client());
     }
 
     /** Prints the document for people. */

@@ -20,24 +20,24 @@ public final class ExpiryOptions {
             description = "the time of expiry, such as 2027-01-31T12:00:00Z")
     private @Nullable String expires;
 
-    public boolean areGiven() {
+    public boolean isSet() {
         return ttl != null || expires != null;
     }
 
     public void addTo(Map<String, String> headers) {
-        ClientOptions.Consistency.put(headers, "Coterie-TTL", ttl);
-        ClientOptions.Consistency.put(headers, "Coterie-Expires", expires);
+        ClientOptions.Consistency.putIfNotNull(headers, "Coterie-TTL", ttl);
+        ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Expires", expires);
     }
 
     /** Fails if the node has ignored the expiry of a successful write. */
-    public void check(ApiClient.ApiResponse response) {
-        if (areGiven() && !"none".equals(ttl) && response.expires() == null) {
-            throw ignored();
+    public void requireApplied(ApiClient.ApiResponse response) {
+        if (isSet() && !"none".equals(ttl) && response.expires() == null) {
+            throw expiryIgnoredError();
         }
     }
 
     /** A node of version 0.2.0 ignores the headers without an error. */
-    public static ProblemException ignored() {
+    public static ProblemException expiryIgnoredError() {
         return new ProblemException(
                 "unsupported: the value was stored without its expiry, because the node is too old");
     }

@@ -57,8 +57,8 @@ public final class KeyPages {
             ApiClient client,
             KeySpacePath space,
             Map<String, String> headers,
-            Consumer<List<String>> page) {
-        forEach(client, space, headers, null, page);
+            Consumer<List<String>> onPage) {
+        forEach(client, space, headers, null, onPage);
     }
 
     /** The same behind a key, or from the first where that is null. */
@@ -66,35 +66,35 @@ public final class KeyPages {
             ApiClient client,
             KeySpacePath space,
             Map<String, String> headers,
-            @Nullable String from,
-            Consumer<List<String>> page) {
-        String after = from;
+            @Nullable String startAfter,
+            Consumer<List<String>> onPage) {
+        String after = startAfter;
         do {
-            StringBuilder target = new StringBuilder(target(space));
+            StringBuilder target = new StringBuilder(firstPageTarget(space));
             if (after != null) {
-                target.append("&after=").append(KeyParameters.encoded(after));
+                target.append("&after=").append(KeyParameters.percentEncode(after));
             }
             JsonNode document =
                     ResponseJson.parse(
                             client.request("GET", target.toString(), headers, null)
-                                    .successful()
+                                    .requireSuccess()
                                     .body());
             if (!document.path("keys").isArray()) {
                 throw ProblemException.badResponse("the response is not a list of keys", null);
             }
             List<String> keys = new ArrayList<>();
             document.path("keys").forEach(key -> keys.add(key.asText()));
-            page.accept(keys);
+            onPage.accept(keys);
             after = document.hasNonNull("next") ? document.get("next").asText() : null;
         } while (after != null);
     }
 
     /** The path and query of the first page. */
-    public String target(KeySpacePath space) {
+    public String firstPageTarget(KeySpacePath space) {
         return space.path(bucket)
                 + "?limit="
                 + PAGE_KEYS
-                + (prefix == null ? "" : "&prefix=" + KeyParameters.encoded(prefix));
+                + (prefix == null ? "" : "&prefix=" + KeyParameters.percentEncode(prefix));
     }
 
     /**
@@ -111,7 +111,7 @@ public final class KeyPages {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
                     // JSON has raw line breaks only between tokens.
-                    String entry = new String(EmbeddedValue.json(parser, page, false), UTF_8);
+                    String entry = new String(EmbeddedValue.readJson(parser, page, false), UTF_8);
                     console.line(entry.replace('\n', ' ').replace('\r', ' '));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {
                     next = parser.getText();

@@ -37,7 +37,7 @@ public final class KeyParameters {
 
     /** The same, after checking that no proxy turns it into the path of another key. */
     public String path(ApiClient api, KeySpacePath space) {
-        api.requireIntactPath(bucket, key());
+        api.requireProxyPreservesKeyPath(bucket, key());
         return path(space);
     }
 
@@ -51,7 +51,7 @@ public final class KeyParameters {
     }
 
     /** A text for a query. */
-    public static String encoded(String text) {
+    public static String percentEncode(String text) {
         return PercentEncoding.encodeForTarget(text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
 public final class StrongOptions {
 
     /** They choose a guarantee, and a strong key has one alone. */
-    private static final Set<String> OF_ORDINARY_KEYS =
+    private static final Set<String> ORDINARY_ONLY_OPTIONS =
             Set.of("--n", "--r", "--w", "--quorum", "--context", "--session", "--replica");
 
     @Spec(Spec.Target.MIXEE)
@@ -27,12 +27,12 @@ public final class StrongOptions {
     private boolean strong;
 
     /** The key space that was chosen. */
-    public KeySpacePath space() {
+    public KeySpacePath keySpace() {
         if (!strong) {
             return KeySpacePath.ORDINARY;
         }
         for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
-            if (OF_ORDINARY_KEYS.contains(option.longestName())) {
+            if (ORDINARY_ONLY_OPTIONS.contains(option.longestName())) {
                 throw new ParameterException(
                         command.commandLine(),
                         option.longestName() + " cannot be combined with --strong");
@@ -42,7 +42,7 @@ public final class StrongOptions {
     }
 
     /** The option for the fencing token of the lock that guards a strong key. */
-    public static final class Fence {
+    public static final class FencingOption {
 
         @Option(
                 names = "--fence",
@@ -51,7 +51,7 @@ public final class StrongOptions {
         private @Nullable String token;
 
         public void addTo(Map<String, String> headers) {
-            ClientOptions.Consistency.put(headers, "Coterie-Fence", token);
+            ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Fence", token);
         }
     }
 
@@ -74,10 +74,10 @@ public final class StrongOptions {
         /** Adds the condition to the headers of a write. */
         public void addTo(Map<String, String> headers, KeySpacePath space) {
             if (space == KeySpacePath.ORDINARY && (version != null || absent)) {
-                throw wrong((absent ? "--if-absent" : "--if-version") + " needs --strong");
+                throw usageError((absent ? "--if-absent" : "--if-version") + " needs --strong");
             }
             if (version != null && absent) {
-                throw wrong("--if-version and --if-absent cannot be combined");
+                throw usageError("--if-version and --if-absent cannot be combined");
             }
             if (version != null) {
                 headers.put("If-Match", "\"" + version + "\"");
@@ -87,7 +87,7 @@ public final class StrongOptions {
             }
         }
 
-        private ParameterException wrong(String message) {
+        private ParameterException usageError(String message) {
             return new ParameterException(command.commandLine(), message);
         }
     }

@@ -16,14 +16,14 @@ public final class PlanText {
     /**
      * A plan in lines.
      *
-     * @param whole whether each move is named
+     * @param isDryRun whether each move is named
      */
-    public static List<String> of(PlanDocument plan, boolean whole) {
+    public static List<String> of(PlanDocument plan, boolean isDryRun) {
         List<String> lines = new ArrayList<>();
-        String title = (plan.cancelled() ? "undoing: " : "") + change(plan.changeOrBlank());
+        String title = (plan.cancelled() ? "undoing: " : "") + describeChange(plan.changeOrEmpty());
         lines.add(
                 title
-                        + (whole ? " would be" : "")
+                        + (isDryRun ? " would be" : "")
                         + ": epoch "
                         + plan.epoch()
                         + ", "
@@ -37,9 +37,11 @@ public final class PlanText {
                                     cost.partitionsMoved(),
                                     cost.partitionsMovedAtLeast(),
                                     cost.copies(),
-                                    bytes == null ? "of unknown size" : "about " + bytes(bytes)));
+                                    bytes == null
+                                            ? "of unknown size"
+                                            : "about " + formatBytes(bytes)));
         }
-        if (whole && !plan.moves().isEmpty()) {
+        if (isDryRun && !plan.moves().isEmpty()) {
             new TextTable<>(plan.moves())
                     .column("PARTITION", PlanDocument.Move::partition)
                     .column("FROM", PlanDocument.Move::from)
@@ -51,11 +53,11 @@ public final class PlanText {
     }
 
     /** What was asked for, such as {@code replace n2 by n5}. */
-    public static String change(ChangeDocument change) {
-        return String.join(", ", change.byMember().stream().map(PlanText::part).toList());
+    public static String describeChange(ChangeDocument change) {
+        return String.join(", ", change.byMember().stream().map(PlanText::memberChange).toList());
     }
 
-    private static String part(ChangeDocument change) {
+    private static String memberChange(ChangeDocument change) {
         String text = change.kind() + " " + change.member();
         return switch (change.kind()) {
             case "replace" -> text + " by " + change.by();
@@ -65,7 +67,7 @@ public final class PlanText {
     }
 
     /** A size in the largest unit of which there is at least one. */
-    public static String bytes(long bytes) {
+    public static String formatBytes(long bytes) {
         String[] units = {"bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
         double size = bytes;
         int unit = 0;
@@ -79,7 +81,7 @@ public final class PlanText {
     }
 
     /** A time such as {@code 40 s}, {@code 3 min}, {@code 2 h}. */
-    public static String seconds(long seconds) {
+    public static String formatSeconds(long seconds) {
         if (seconds < 120) {
             return seconds + " s";
         }

@@ -16,16 +16,16 @@ public final class ProgressText {
 
     public static String of(InProgress change) {
         Progress progress = change.progress();
-        StringBuilder line = new StringBuilder(PlanText.change(change.change()));
+        StringBuilder line = new StringBuilder(PlanText.describeChange(change.change()));
         line.append(": ").append(change.step());
         if (change.cancelled()) {
             line.append(" (undone)");
         }
         if (progress == null) {
-            return line.append(waiting(change)).toString();
+            return line.append(describeBlockers(change)).toString();
         }
         int percent = percent(change);
-        if (isSwitched(change)) {
+        if (isInSwitchStep(change)) {
             line.append(", all copies are made");
         } else if (percent >= 0) {
             line.append(' ').append(bar(percent)).append(' ').append(percent).append(" %");
@@ -34,44 +34,44 @@ public final class ProgressText {
             line.append(", ").append(progress.keys()).append(" keys");
         }
         if (progress.bytes() != null) {
-            line.append(", ").append(PlanText.bytes(progress.bytes()));
+            line.append(", ").append(PlanText.formatBytes(progress.bytes()));
         }
         if (progress.handoversLeft() > 0) {
             line.append(", ").append(progress.handoversLeft()).append(" to hand over");
         }
-        if (progress.secondsLeft() != null && !isSwitched(change)) {
+        if (progress.secondsLeft() != null && !isInSwitchStep(change)) {
             line.append(", about ")
-                    .append(PlanText.seconds(progress.secondsLeft()))
+                    .append(PlanText.formatSeconds(progress.secondsLeft()))
                     .append(" left");
         }
-        return line.append(waiting(change)).toString();
+        return line.append(describeBlockers(change)).toString();
     }
 
     /** Who holds it up, and what an operator can do. */
-    private static String waiting(InProgress change) {
+    private static String describeBlockers(InProgress change) {
         if (change.waitsFor().isEmpty()) {
             return "";
         }
-        List<String> silent = new ArrayList<>();
+        List<String> blockers = new ArrayList<>();
         for (ChangeDocument.Blocker member : change.waitsFor()) {
-            String to = member.to().replace('-', ' ');
-            String time = PlanText.seconds(member.silentSeconds());
-            silent.add(member.member() + " to " + to + " (unreachable for " + time + ")");
+            String action = member.to().replace('-', ' ');
+            String time = PlanText.formatSeconds(member.silentSeconds());
+            blockers.add(member.member() + " to " + action + " (unreachable for " + time + ")");
         }
         return "; waits for "
-                + String.join(", ", silent)
+                + String.join(", ", blockers)
                 + ": restart it, or cancel the change with './coterie cancel'";
     }
 
     /** In the second step all copies are made; what is left is to hand over. */
-    private static boolean isSwitched(InProgress change) {
+    private static boolean isInSwitchStep(InProgress change) {
         return change.step().equals("switch");
     }
 
     /** How much of the copying is done, or -1 where that is not known, or it is over. */
     public static int percent(InProgress change) {
         Progress progress = change.progress();
-        if (progress == null || progress.copiesTotal() == 0 || isSwitched(change)) {
+        if (progress == null || progress.copiesTotal() == 0 || isInSwitchStep(change)) {
             return -1;
         }
         int done = Math.max(0, progress.copiesTotal() - progress.copiesLeft());
@@ -79,7 +79,7 @@ public final class ProgressText {
     }
 
     private static String bar(int percent) {
-        int full = BAR_WIDTH * percent / HUNDRED;
-        return "[" + "#".repeat(full) + ".".repeat(BAR_WIDTH - full) + "]";
+        int filled = BAR_WIDTH * percent / HUNDRED;
+        return "[" + "#".repeat(filled) + ".".repeat(BAR_WIDTH - filled) + "]";
     }
 }

@@ -12,7 +12,7 @@ public final class StandardOutput implements AutoCloseable {
     private static final int BUFFER_BYTES = 64 * 1024;
 
     private final BufferedOutputStream out = new BufferedOutputStream(System.out, BUFFER_BYTES);
-    private int unchecked;
+    private int uncheckedBytes;
 
     /**
      * Prints the bytes.
@@ -25,10 +25,10 @@ public final class StandardOutput implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        unchecked += bytes.length;
-        if (unchecked >= BUFFER_BYTES) {
-            unchecked = 0;
-            check();
+        uncheckedBytes += bytes.length;
+        if (uncheckedBytes >= BUFFER_BYTES) {
+            uncheckedBytes = 0;
+            requireNoWriteError();
         }
     }
 
@@ -37,7 +37,7 @@ public final class StandardOutput implements AutoCloseable {
     }
 
     /** Java's own stream keeps its failures to itself until it is asked. */
-    public static void check() {
+    public static void requireNoWriteError() {
         if (System.out.checkError()) {
             throw new ProblemException(
                     "output-failed: cannot write to standard output: the disk is full or the pipe is closed");
@@ -58,6 +58,6 @@ public final class StandardOutput implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        check();
+        requireNoWriteError();
     }
 }

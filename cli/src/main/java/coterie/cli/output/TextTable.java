@@ -19,8 +19,8 @@ public final class TextTable<T> {
     }
 
     /** Adds a column. A null cell is shown as a dash. */
-    public TextTable<T> column(String head, Function<T, @Nullable Object> cell) {
-        List<String> cells = new ArrayList<>(List.of(head));
+    public TextTable<T> column(String heading, Function<T, @Nullable Object> cell) {
+        List<String> cells = new ArrayList<>(List.of(heading));
         rows.forEach(row -> cells.add(Objects.toString(cell.apply(row), "-")));
         int width = cells.stream().mapToInt(String::length).max().orElseThrow() + 2;
         for (int i = 0; i < cells.size(); i++) {

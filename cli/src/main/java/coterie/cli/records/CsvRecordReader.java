@@ -21,10 +21,10 @@ final class CsvRecordReader implements RecordReader {
     private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
 
     /** With which some spreadsheets say it before the head. */
-    private static final String SAID = "sep=";
+    private static final String SEPARATOR_DIRECTIVE = "sep=";
 
     /** So much of a head that is none is shown, in characters. */
-    private static final int SHOWN = 80;
+    private static final int MAX_SHOWN_CHARS = 80;
 
     private static final int NONE = -1;
 
@@ -36,7 +36,7 @@ final class CsvRecordReader implements RecordReader {
     private long line;
 
     /** How far ahead a quote stands that has not been closed yet. */
-    private int openQuote = NONE;
+    private int openQuoteOffset = NONE;
 
     /**
      * @throws ProblemException where the text does not begin with the head of a table that has such
@@ -44,37 +44,39 @@ final class CsvRecordReader implements RecordReader {
      */
     CsvRecordReader(LookaheadReader text, String keyField) throws IOException {
         this.text = text;
-        String head = line(text);
-        while (head.isBlank() && text.peek(0) >= 0) {
+        String header = peekLine(text);
+        while (header.isBlank() && text.peek(0) >= 0) {
             text.skipLine();
-            head = line(text);
+            header = peekLine(text);
         }
-        if (head.startsWith(SAID) && head.length() == SAID.length() + 1) {
-            this.separator = head.charAt(SAID.length());
+        if (header.startsWith(SEPARATOR_DIRECTIVE)
+                && header.length() == SEPARATOR_DIRECTIVE.length() + 1) {
+            this.separator = header.charAt(SEPARATOR_DIRECTIVE.length());
             text.skipLine();
         } else {
-            this.separator = separator(head);
+            this.separator = detectSeparator(header);
         }
-        List<String> names = row();
+        List<String> names = readRow();
         this.columns = names == null ? List.of() : names.stream().map(String::strip).toList();
         if (!columns.contains(keyField)) {
-            String given = String.join(", ", columns);
-            throw bad(
+            String columnList = String.join(", ", columns);
+            throw badLine(
                     "is neither JSON nor a CSV header with a column '"
                             + keyField
                             + "', but '"
-                            + given.substring(0, Math.min(SHOWN, given.length()))
+                            + columnList.substring(
+                                    0, Math.min(MAX_SHOWN_CHARS, columnList.length()))
                             + "'");
         }
         Set<String> distinct = new HashSet<>();
         for (String column : columns) {
             if (!column.isEmpty() && !distinct.add(column)) {
-                throw bad("names the column '" + column + "' twice");
+                throw badLine("names the column '" + column + "' twice");
             }
         }
     }
 
-    private static String line(LookaheadReader text) throws IOException {
+    private static String peekLine(LookaheadReader text) throws IOException {
         int length = 0;
         while (!isLineEnd(text.peek(length))) {
             length++;
@@ -86,23 +88,24 @@ final class CsvRecordReader implements RecordReader {
         return next < 0 || next == '\n' || next == '\r';
     }
 
-    private static char separator(String head) {
+    private static char detectSeparator(String header) {
         return Collections.max(
                 SEPARATORS,
-                Comparator.comparingLong(one -> head.chars().filter(c -> c == one).count()));
+                Comparator.comparingLong(
+                        candidate -> header.chars().filter(c -> c == candidate).count()));
     }
 
     /** The cells of the next row, or null behind the last one. Only a sound row is taken. */
-    private @Nullable List<String> row() throws IOException {
-        line = text.place().line();
-        openQuote = NONE;
+    private @Nullable List<String> readRow() throws IOException {
+        line = text.position().line();
+        openQuoteOffset = NONE;
         if (text.peek(0) < 0) {
             return null;
         }
         List<String> cells = new ArrayList<>();
-        int end = cell(0, cells);
+        int end = readCell(0, cells);
         while (text.peek(end) == separator) {
-            end = cell(end + 1, cells);
+            end = readCell(end + 1, cells);
         }
         text.skip(end);
         text.skipLine();
@@ -110,9 +113,9 @@ final class CsvRecordReader implements RecordReader {
     }
 
     /** Reads the cell that begins so far ahead. Returns where it ends. */
-    private int cell(int start, List<String> cells) throws IOException {
+    private int readCell(int start, List<String> cells) throws IOException {
         if (text.peek(start) == '"') {
-            return quoted(start, cells);
+            return readQuotedCell(start, cells);
         }
         int end = start;
         for (int next = text.peek(end); !isLineEnd(next) && next != separator; ) {
@@ -124,8 +127,8 @@ final class CsvRecordReader implements RecordReader {
     }
 
     /** Such a cell may have separators and line ends in it, and each quote twice. */
-    private int quoted(int start, List<String> cells) throws IOException {
-        openQuote = start;
+    private int readQuotedCell(int start, List<String> cells) throws IOException {
+        openQuoteOffset = start;
         StringBuilder cell = new StringBuilder();
         int from = start + 1;
         int end = closingQuote(from);
@@ -135,23 +138,25 @@ final class CsvRecordReader implements RecordReader {
             end = closingQuote(from);
         }
         cells.add(cell.append(text.text(from, end)).toString());
-        openQuote = NONE;
+        openQuoteOffset = NONE;
         int next = end + 1;
         while (text.peek(next) == ' ') {
             next++;
         }
         if (!isLineEnd(text.peek(next)) && text.peek(next) != separator) {
-            throw bad("continues after a closing quote (" + text.place(next) + ")");
+            throw badLine("continues after a closing quote (" + text.position(next) + ")");
         }
         return next;
     }
 
     private int closingQuote(int from) throws IOException {
         int end = from;
-        for (int next = quoted(end); next != '"'; next = quoted(end)) {
+        for (int next = peekInQuotes(end); next != '"'; next = peekInQuotes(end)) {
             if (next < 0) {
                 throw new ProblemException(
-                        "bad-line: the quote in " + text.place(openQuote) + " is never closed");
+                        "bad-line: the quote in "
+                                + text.position(openQuoteOffset)
+                                + " is never closed");
             }
             end++;
         }
@@ -159,27 +164,28 @@ final class CsvRecordReader implements RecordReader {
     }
 
     /** The byte that lies so far ahead, behind a quote. */
-    private int quoted(int offset) throws IOException {
+    private int peekInQuotes(int offset) throws IOException {
         try {
             return text.peek(offset);
         } catch (ProblemException e) {
-            String quote = "; the quote in " + text.place(openQuote) + " is still open there";
-            throw e.with(quote);
+            String quote =
+                    "; the quote in " + text.position(openQuoteOffset) + " is still open there";
+            throw e.withSuffix(quote);
         }
     }
 
     @Override
-    public @Nullable Found next() throws IOException {
-        List<String> cells = row();
+    public @Nullable InputRecord next() throws IOException {
+        List<String> cells = readRow();
         while (cells != null && cells.stream().allMatch(String::isBlank)) {
-            cells = row();
+            cells = readRow();
         }
-        return cells == null ? null : new Found(line, object(cells));
+        return cells == null ? null : new InputRecord(line, toJsonObject(cells));
     }
 
-    private byte[] object(List<String> cells) throws IOException {
+    private byte[] toJsonObject(List<String> cells) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = ObjectLine.FACTORY.createGenerator(bytes)) {
+        try (JsonGenerator json = ExportLine.FACTORY.createGenerator(bytes)) {
             json.writeStartObject();
             for (int i = 0; i < cells.size(); i++) {
                 writeCell(i, cells.get(i), json);
@@ -190,28 +196,28 @@ final class CsvRecordReader implements RecordReader {
     }
 
     /** The first column without a name has the empty one; spreadsheets leave others behind. */
-    private void writeCell(int place, String cell, JsonGenerator json) throws IOException {
-        String column = place < columns.size() ? columns.get(place) : "";
-        boolean isNamed = !column.isEmpty() || columns.indexOf("") == place;
+    private void writeCell(int index, String cell, JsonGenerator json) throws IOException {
+        String column = index < columns.size() ? columns.get(index) : "";
+        boolean isNamed = !column.isEmpty() || columns.indexOf("") == index;
         if (!isNamed && !cell.isBlank()) {
-            throw bad("has '" + cell + "' in column " + (place + 1) + ", which has no name");
+            throw badLine("has '" + cell + "' in column " + (index + 1) + ", which has no name");
         }
         if (!column.isEmpty() || !cell.isBlank()) {
             json.writeStringField(column, cell);
         }
     }
 
-    private ProblemException bad(String why) {
-        return new ProblemException("bad-line: line " + line + " " + why);
+    private ProblemException badLine(String reason) {
+        return new ProblemException("bad-line: line " + line + " " + reason);
     }
 
     /** Goes on behind the row, or behind the line with the quote that makes no sense of it. */
     @Override
-    public long passOver() throws IOException {
-        long last = openQuote == NONE ? line : text.place(openQuote).line();
-        while (text.place().line() <= last && text.peek(0) >= 0) {
+    public long skipInvalidRecord() throws IOException {
+        long lastLine = openQuoteOffset == NONE ? line : text.position(openQuoteOffset).line();
+        while (text.position().line() <= lastLine && text.peek(0) >= 0) {
             text.skipLine();
         }
-        return Math.max(last, text.place().line() - 1);
+        return Math.max(lastLine, text.position().line() - 1);
     }
 }

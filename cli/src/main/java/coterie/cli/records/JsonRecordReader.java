@@ -40,8 +40,8 @@ public final class JsonRecordReader implements RecordReader {
     private final LookaheadReader text;
     private final @Nullable Envelope envelope;
     private final Set<String> envelopeFields = new LinkedHashSet<>();
-    private LookaheadReader.@Nullable Place array;
-    private LookaheadReader.@Nullable Place openEnvelope;
+    private LookaheadReader.@Nullable TextPosition openArray;
+    private LookaheadReader.@Nullable TextPosition openEnvelope;
 
     JsonRecordReader(LookaheadReader text) {
         this(text, null);
@@ -58,35 +58,36 @@ public final class JsonRecordReader implements RecordReader {
     }
 
     /** Whether what comes first looks like JSON, or nothing comes. */
-    static boolean isAhead(LookaheadReader text) throws IOException {
-        int first = text.peek(separators(text, 0, true));
+    static boolean looksLikeJson(LookaheadReader text) throws IOException {
+        int first = text.peek(endOfSeparators(text, 0, true));
         return first < 0 || first == '{' || first == '[';
     }
 
     /**
      * Passes over what may stand between objects.
      *
-     * @param beyondLine whether line ends are passed over, too
+     * @param skipsLineBreaks whether line ends are passed over, too
      * @return the byte that follows, or -1 at the end
      */
-    private static int skipSeparators(LookaheadReader text, boolean beyondLine) throws IOException {
-        int length = separators(text, 0, beyondLine);
+    private static int skipSeparators(LookaheadReader text, boolean skipsLineBreaks)
+            throws IOException {
+        int length = endOfSeparators(text, 0, skipsLineBreaks);
         int next = text.peek(length);
         text.skip(length);
         return next;
     }
 
     /** How many blanks, commas and byte order marks there are. */
-    private static int separators(LookaheadReader text, int start, boolean beyondLine)
+    private static int endOfSeparators(LookaheadReader text, int start, boolean skipsLineBreaks)
             throws IOException {
         int offset = start;
         while (true) {
             int next = text.peek(offset);
             boolean isLineEnd = next == '\n' || next == '\r';
-            if (next == ' ' || next == '\t' || next == ',' || (isLineEnd && beyondLine)) {
+            if (next == ' ' || next == '\t' || next == ',' || (isLineEnd && skipsLineBreaks)) {
                 offset++;
-            } else if (text.hasMark(offset)) {
-                offset += LookaheadReader.MARK_BYTES;
+            } else if (text.hasBom(offset)) {
+                offset += LookaheadReader.BOM_BYTES;
             } else {
                 return offset;
             }
@@ -94,25 +95,26 @@ public final class JsonRecordReader implements RecordReader {
     }
 
     @Override
-    public @Nullable Found next() throws IOException {
+    public @Nullable InputRecord next() throws IOException {
         int first = skipSeparators(text, true);
-        while (skipEnclosure(first)) {
+        while (skipContainerBoundary(first)) {
             first = skipSeparators(text, true);
         }
-        LookaheadReader.Place place = text.place();
+        LookaheadReader.TextPosition position = text.position();
         if (first == '{') {
-            int length = length(place);
-            rejectWhatFollows(length, place);
-            return new Found(place.line(), text.take(length));
+            int length = objectLength(position);
+            rejectTrailingText(length, position);
+            return new InputRecord(position.line(), text.take(length));
         }
         if (first >= 0) {
-            String hint = place.line() == 1 && array == null ? "; for CSV use --key-field" : "";
+            String hint =
+                    position.line() == 1 && openArray == null ? "; for CSV use --key-field" : "";
             String expected = envelope == null ? "an object" + hint : envelope.expected();
-            throw notJson(place, "expected " + expected, place);
+            throw notJson(position, "expected " + expected, position);
         }
-        LookaheadReader.Place open = isInEnvelope() ? openEnvelope : array;
+        LookaheadReader.TextPosition open = isInEnvelope() ? openEnvelope : openArray;
         if (open != null) {
-            array = null;
+            openArray = null;
             openEnvelope = null;
             throw notJson(
                     open,
@@ -123,48 +125,49 @@ public final class JsonRecordReader implements RecordReader {
     }
 
     /** The bracket that may come next. */
-    private char bracket() {
-        return array == null && !isInEnvelope() ? '[' : ']';
+    private char expectedBracket() {
+        return openArray == null && !isInEnvelope() ? '[' : ']';
     }
 
     /** Consumes the start or end of an array or envelope, if one comes next. */
-    private boolean skipEnclosure(int first) throws IOException {
-        if (first != bracket()) {
-            return first == '{' && envelope != null && !isInEnvelope() && enter(envelope);
+    private boolean skipContainerBoundary(int first) throws IOException {
+        if (first != expectedBracket()) {
+            return first == '{' && envelope != null && !isInEnvelope() && enterEnvelope(envelope);
         }
         if (envelope != null && isInEnvelope()) {
-            leave(envelope);
+            leaveEnvelope(envelope);
         } else {
-            array = array == null ? text.place() : null;
+            openArray = openArray == null ? text.position() : null;
             text.skip(1);
         }
         return true;
     }
 
-    private boolean enter(Envelope expected) throws IOException {
+    private boolean enterEnvelope(Envelope format) throws IOException {
         envelopeFields.clear();
-        try (JsonParser parser = ObjectLine.FACTORY.createParser(text.ahead())) {
+        try (JsonParser parser = ExportLine.FACTORY.createParser(text.peekStream())) {
             parser.nextToken();
-            return skipToRecords(parser, expected, 0);
+            return skipToRecords(parser, format, 0);
         } catch (JsonProcessingException e) {
-            throw syntaxError(text.place(), e, 0);
+            throw syntaxError(text.position(), e, 0);
         }
     }
 
-    private void leave(Envelope expected) throws IOException {
+    private void leaveEnvelope(Envelope format) throws IOException {
         openEnvelope = null;
         InputStream rest =
-                new SequenceInputStream(new ByteArrayInputStream(ENVELOPE_START), text.ahead());
-        try (JsonParser parser = ObjectLine.FACTORY.createParser(rest)) {
+                new SequenceInputStream(
+                        new ByteArrayInputStream(ENVELOPE_START), text.peekStream());
+        try (JsonParser parser = ExportLine.FACTORY.createParser(rest)) {
             parser.nextToken();
             parser.nextValue();
             parser.skipChildren();
-            if (!skipToRecords(parser, expected, ENVELOPE_START.length)) {
+            if (!skipToRecords(parser, format, ENVELOPE_START.length)) {
                 text.skip((int) parser.currentLocation().getByteOffset() - ENVELOPE_START.length);
-                expected.onEnd().accept(envelopeFields);
+                format.onEnd().accept(envelopeFields);
             }
         } catch (JsonProcessingException e) {
-            throw syntaxError(text.place(), e, ENVELOPE_START.length);
+            throw syntaxError(text.position(), e, ENVELOPE_START.length);
         }
     }
 
@@ -173,13 +176,13 @@ public final class JsonRecordReader implements RecordReader {
      *
      * @param prefixBytes how much of the parser's input precedes the text
      */
-    private boolean skipToRecords(JsonParser parser, Envelope expected, int prefixBytes)
+    private boolean skipToRecords(JsonParser parser, Envelope format, int prefixBytes)
             throws IOException {
         for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
             JsonToken value = parser.nextToken();
-            if (value == JsonToken.START_ARRAY && name.equals(expected.field())) {
+            if (value == JsonToken.START_ARRAY && name.equals(format.field())) {
                 text.skip((int) parser.currentLocation().getByteOffset() - prefixBytes - 1);
-                openEnvelope = text.place();
+                openEnvelope = text.position();
                 text.skip(1);
                 return true;
             }
@@ -192,24 +195,24 @@ public final class JsonRecordReader implements RecordReader {
     }
 
     /** How long the object is that begins here. */
-    private int length(LookaheadReader.Place begin) throws IOException {
-        try (JsonParser parser = ObjectLine.FACTORY.createParser(text.ahead())) {
+    private int objectLength(LookaheadReader.TextPosition start) throws IOException {
+        try (JsonParser parser = ExportLine.FACTORY.createParser(text.peekStream())) {
             parser.nextToken();
             parser.skipChildren();
             return (int) parser.currentLocation().getByteOffset();
         } catch (JsonProcessingException e) {
-            throw syntaxError(begin, e, 0);
+            throw syntaxError(start, e, 0);
         }
     }
 
     private ProblemException syntaxError(
-            LookaheadReader.Place begin, JsonProcessingException e, int prefixBytes) {
+            LookaheadReader.TextPosition start, JsonProcessingException e, int prefixBytes) {
         int offset = e.getLocation() == null ? 0 : (int) e.getLocation().getByteOffset();
-        String why =
+        String reason =
                 e instanceof JsonEOFException
                         ? "the file ends inside the object"
                         : reason(e.getOriginalMessage());
-        return notJson(begin, why, text.place(offset - prefixBytes));
+        return notJson(start, reason, text.position(offset - prefixBytes));
     }
 
     /** Jackson's messages are for programmers; only the offending text is kept. */
@@ -225,35 +228,48 @@ public final class JsonRecordReader implements RecordReader {
      * An object with more behind it on its line than further objects is a damaged line, of which
      * nobody knows what it was.
      */
-    private void rejectWhatFollows(int length, LookaheadReader.Place begin) throws IOException {
-        int end = separators(text, length, false);
+    private void rejectTrailingText(int length, LookaheadReader.TextPosition start)
+            throws IOException {
+        int end = endOfSeparators(text, length, false);
         int next = text.peek(end);
-        boolean isRight =
-                next < 0 || next == '\n' || next == '\r' || next == '{' || next == bracket();
-        if (!isRight) {
-            throw notJson(begin, "unexpected text follows the object", text.place(end));
+        boolean isValid =
+                next < 0
+                        || next == '\n'
+                        || next == '\r'
+                        || next == '{'
+                        || next == expectedBracket();
+        if (!isValid) {
+            throw notJson(start, "unexpected text follows the object", text.position(end));
         }
     }
 
     private static ProblemException notJson(
-            LookaheadReader.Place begin, String why, LookaheadReader.Place where) {
+            LookaheadReader.TextPosition start,
+            String reason,
+            LookaheadReader.TextPosition errorPosition) {
         return new ProblemException(
-                "bad-line: line " + begin.line() + " is not JSON: " + why + " (" + where + ")");
+                "bad-line: line "
+                        + start.line()
+                        + " is not JSON: "
+                        + reason
+                        + " ("
+                        + errorPosition
+                        + ")");
     }
 
     /** Goes on at the next line that begins as an object does, no further in than this one. */
     @Override
-    public long passOver() throws IOException {
-        long column = text.place().column();
+    public long skipInvalidRecord() throws IOException {
+        long column = text.position().column();
         boolean isObject = text.peek(0) == '{';
-        long last;
+        long lastLine;
         int next;
         do {
-            last = text.skipLine();
+            lastLine = text.skipLine();
             next = skipSeparators(text, false);
-        } while (next >= 0 && isObject && (next != '{' || text.place().column() > column));
-        array = next < 0 ? null : array;
+        } while (next >= 0 && isObject && (next != '{' || text.position().column() > column));
+        openArray = next < 0 ? null : openArray;
         openEnvelope = next < 0 ? null : openEnvelope;
-        return last;
+        return lastLine;
     }
 }

@@ -33,18 +33,18 @@ public final class LookaheadReader {
      * The part of the memory that a record may take. While it is read, stored and compared with
      * what the cluster holds, it is there several times.
      */
-    private static final int PART_OF_MEMORY = 10;
+    private static final int HEAP_DIVISOR = 10;
 
     /** More than the export of the largest key, and within the limit of an array. */
     private static final int MAX_RECORD_BYTES = 1_000 << 20;
 
     /** How long a byte order mark is in UTF-8. */
-    static final int MARK_BYTES = 3;
+    static final int BOM_BYTES = 3;
 
     private static final int CHUNK_BYTES = 1 << 16;
 
     /** What a file begins with that is not what it should be, and what it is. */
-    private static final Map<String, String> OTHER_FILES =
+    private static final Map<String, String> BINARY_FORMATS =
             Map.of(
                     "504b0304", "a ZIP archive or a workbook",
                     "28b52ffd", "compressed with zstd",
@@ -56,16 +56,16 @@ public final class LookaheadReader {
     private final ByteBuffer raw = ByteBuffer.allocate(CHUNK_BYTES).flip();
     private final CharBuffer chars = CharBuffer.allocate(CHUNK_BYTES);
     private final long maxBytes;
-    private byte[] ahead = new byte[CHUNK_BYTES];
-    private int from;
-    private int to;
+    private byte[] buffer = new byte[CHUNK_BYTES];
+    private int bufferStart;
+    private int bufferEnd;
     private boolean isAtEnd;
     private boolean hasNul;
-    private byte taken;
-    private Place place = new Place(1, 1);
+    private byte lastConsumed;
+    private TextPosition position = new TextPosition(1, 1);
 
     /** A position in the file. Lines and columns start at 1, and columns count characters. */
-    public record Place(long line, long column) {
+    public record TextPosition(long line, long column) {
         @Override
         public String toString() {
             return "line " + line + ", column " + column;
@@ -76,7 +76,7 @@ public final class LookaheadReader {
      * @throws CharConversionException where the file is something else than text
      */
     public LookaheadReader(InputStream file) throws IOException {
-        this(file, Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MAX_RECORD_BYTES));
+        this(file, Math.min(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR, MAX_RECORD_BYTES));
     }
 
     /**
@@ -85,69 +85,69 @@ public final class LookaheadReader {
     LookaheadReader(InputStream file, long maxBytes) throws IOException {
         this.maxBytes = maxBytes;
         BufferedInputStream plain = new BufferedInputStream(file, CHUNK_BYTES);
-        byte[] start = start(plain);
-        if (GzipCompressorInputStream.matches(start, start.length)) {
-            plain = new BufferedInputStream(new GzipMembers(plain), CHUNK_BYTES);
-            start = start(plain);
+        byte[] signature = peekSignature(plain);
+        if (GzipCompressorInputStream.matches(signature, signature.length)) {
+            plain = new BufferedInputStream(new ConcatenatedGzipInputStream(plain), CHUNK_BYTES);
+            signature = peekSignature(plain);
         }
-        String other = OTHER_FILES.get(HexFormat.of().formatHex(start));
-        if (other != null) {
-            throw new CharConversionException("the file is not text; it is " + other);
+        String binaryFormat = BINARY_FORMATS.get(HexFormat.of().formatHex(signature));
+        if (binaryFormat != null) {
+            throw new CharConversionException("the file is not text; it is " + binaryFormat);
         }
         this.in = plain;
         this.decoder =
-                charset(start)
+                charset(signature)
                         .newDecoder()
                         .onMalformedInput(CodingErrorAction.REPORT)
                         .onUnmappableCharacter(CodingErrorAction.REPORT);
-        if (hasMark(0)) {
-            from = MARK_BYTES;
+        if (hasBom(0)) {
+            bufferStart = BOM_BYTES;
         }
     }
 
-    private static byte[] start(InputStream in) throws IOException {
+    private static byte[] peekSignature(InputStream in) throws IOException {
         in.mark(4);
-        byte[] start = in.readNBytes(4);
+        byte[] signature = in.readNBytes(4);
         in.reset();
-        return start;
+        return signature;
     }
 
     /** By the mark, or where there is none by the place of the zeros around an ASCII character. */
-    private static Charset charset(byte[] start) {
-        if (start.length < 2) {
+    private static Charset charset(byte[] signature) {
+        if (signature.length < 2) {
             return StandardCharsets.UTF_8;
         }
-        int first = ((start[0] & 0xff) << 8) | (start[1] & 0xff);
-        if (first == 0xfffe || (start[0] != 0 && start[1] == 0)) {
+        int first = ((signature[0] & 0xff) << 8) | (signature[1] & 0xff);
+        if (first == 0xfffe || (signature[0] != 0 && signature[1] == 0)) {
             return StandardCharsets.UTF_16LE;
         }
-        return first == 0xfeff || (start[0] == 0 && start[1] != 0)
+        return first == 0xfeff || (signature[0] == 0 && signature[1] != 0)
                 ? StandardCharsets.UTF_16BE
                 : StandardCharsets.UTF_8;
     }
 
     /** Where the next byte stands. */
-    public Place place() {
-        return place;
+    public TextPosition position() {
+        return position;
     }
 
     /** Where a byte stands that lies so far ahead. */
-    Place place(int offset) {
-        long line = place.line();
-        long column = place.column();
-        int end = Math.min(to, from + offset);
-        byte last = taken;
-        for (int i = from; i < end; i++) {
-            byte next = ahead[i];
-            if (next == '\r' || (next == '\n' && last != '\r')) {
+    TextPosition position(int offset) {
+        long line = position.line();
+        long column = position.column();
+        int end = Math.min(bufferEnd, bufferStart + offset);
+        byte previous = lastConsumed;
+        for (int i = bufferStart; i < end; i++) {
+            byte next = buffer[i];
+            if (next == '\r' || (next == '\n' && previous != '\r')) {
                 line++;
                 column = 1;
             } else if (next != '\n' && (next & 0xc0) != 0x80) {
                 column++;
             }
-            last = next;
+            previous = next;
         }
-        return new Place(line, column);
+        return new TextPosition(line, column);
     }
 
     /**
@@ -157,41 +157,41 @@ public final class LookaheadReader {
      * @throws ProblemException where what lies ahead becomes too long for a record
      */
     int peek(int offset) throws IOException {
-        while (from + offset >= to) {
+        while (bufferStart + offset >= bufferEnd) {
             if (!fill()) {
                 return -1;
             }
         }
-        return ahead[from + offset] & 0xff;
+        return buffer[bufferStart + offset] & 0xff;
     }
 
     /** Whether a byte order mark lies so far ahead, as it does within files that were joined. */
-    boolean hasMark(int offset) throws IOException {
+    boolean hasBom(int offset) throws IOException {
         return peek(offset) == 0xef && peek(offset + 1) == 0xbb && peek(offset + 2) == 0xbf;
     }
 
     /** Passes over some bytes, all of which have been seen. */
     void skip(int length) {
         if (length > 0) {
-            place = place(length);
-            from += length;
-            taken = ahead[from - 1];
+            position = position(length);
+            bufferStart += length;
+            lastConsumed = buffer[bufferStart - 1];
         }
     }
 
     /** Passes over the rest of the line and its end, however long it is. Returns its number. */
     long skipLine() throws IOException {
-        long line = place.line();
-        while (place.line() == line && peek(0) >= 0) {
+        long line = position.line();
+        while (position.line() == line && peek(0) >= 0) {
             int length = 1;
-            while (from + length < to
-                    && ahead[from + length - 1] != '\n'
-                    && ahead[from + length - 1] != '\r') {
+            while (bufferStart + length < bufferEnd
+                    && buffer[bufferStart + length - 1] != '\n'
+                    && buffer[bufferStart + length - 1] != '\r') {
                 length++;
             }
             skip(length);
         }
-        if (taken == '\r' && peek(0) == '\n') {
+        if (lastConsumed == '\r' && peek(0) == '\n') {
             skip(1);
         }
         return line;
@@ -199,24 +199,26 @@ public final class LookaheadReader {
 
     /** The text between two places ahead, all of which has been seen. */
     String text(int start, int end) {
-        return new String(ahead, from + start, end - start, StandardCharsets.UTF_8);
+        return new String(buffer, bufferStart + start, end - start, StandardCharsets.UTF_8);
     }
 
     /** The next bytes, all of which have been seen. */
     byte[] take(int length) {
-        byte[] taken = Arrays.copyOfRange(ahead, from, from + length);
+        byte[] bytes = Arrays.copyOfRange(buffer, bufferStart, bufferStart + length);
         skip(length);
-        if (ahead.length > 16 * CHUNK_BYTES) {
+        if (buffer.length > 16 * CHUNK_BYTES) {
             // One long record should not cost its length for ever.
-            ahead = Arrays.copyOfRange(ahead, from, Math.max(to, from + CHUNK_BYTES));
-            to -= from;
-            from = 0;
+            buffer =
+                    Arrays.copyOfRange(
+                            buffer, bufferStart, Math.max(bufferEnd, bufferStart + CHUNK_BYTES));
+            bufferEnd -= bufferStart;
+            bufferStart = 0;
         }
-        return taken;
+        return bytes;
     }
 
     /** Reads on from here, and takes nothing. Of use until something is taken. */
-    public InputStream ahead() {
+    public InputStream peekStream() {
         return new InputStream() {
             private int offset;
 
@@ -232,8 +234,8 @@ public final class LookaheadReader {
                 if (length == 0 || peek(offset) < 0) {
                     return length == 0 ? 0 : -1;
                 }
-                int count = Math.min(length, to - from - offset);
-                System.arraycopy(ahead, from + offset, bytes, start, count);
+                int count = Math.min(length, bufferEnd - bufferStart - offset);
+                System.arraycopy(buffer, bufferStart + offset, bytes, start, count);
                 offset += count;
                 return count;
             }
@@ -246,10 +248,10 @@ public final class LookaheadReader {
      * @throws ProblemException where what lies ahead is too long already; it stays there
      */
     private boolean fill() throws IOException {
-        if (to - from > maxBytes) {
+        if (bufferEnd - bufferStart > maxBytes) {
             throw new ProblemException(
                     "bad-line: line "
-                            + place.line()
+                            + position.line()
                             + " begins a record of more than "
                             + maxBytes
                             + " bytes, which does not fit in memory; allow more with a heap"
@@ -278,7 +280,8 @@ public final class LookaheadReader {
         try {
             count = in.read(raw.array(), raw.position(), raw.remaining());
         } catch (CharConversionException e) {
-            throw new CharConversionException(place(to - from) + ": " + e.getMessage());
+            throw new CharConversionException(
+                    position(bufferEnd - bufferStart) + ": " + e.getMessage());
         }
         isAtEnd = count < 0;
         raw.position(raw.position() + Math.max(0, count)).flip();
@@ -293,53 +296,55 @@ public final class LookaheadReader {
         }
         ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
         int length = bytes.remaining();
-        if (to + length > ahead.length) {
-            int held = to - from;
-            byte[] roomy =
-                    held + length > ahead.length / 2 ? new byte[roomy(held + length)] : ahead;
-            System.arraycopy(ahead, from, roomy, 0, held);
-            ahead = roomy;
-            from = 0;
-            to = held;
+        if (bufferEnd + length > buffer.length) {
+            int bufferedBytes = bufferEnd - bufferStart;
+            byte[] target =
+                    bufferedBytes + length > buffer.length / 2
+                            ? new byte[grownCapacity(bufferedBytes + length)]
+                            : buffer;
+            System.arraycopy(buffer, bufferStart, target, 0, bufferedBytes);
+            buffer = target;
+            bufferStart = 0;
+            bufferEnd = bufferedBytes;
         }
-        bytes.get(ahead, to, length);
-        to += length;
+        bytes.get(buffer, bufferEnd, length);
+        bufferEnd += length;
         return length > 0;
     }
 
     /** Twice the need, but hardly more than a record may take. */
-    private int roomy(int neededBytes) {
-        long enough = Math.min(2L * neededBytes, maxBytes + 4L * CHUNK_BYTES);
-        return (int) Math.max(neededBytes, enough);
+    private int grownCapacity(int neededBytes) {
+        long preferred = Math.min(2L * neededBytes, maxBytes + 4L * CHUNK_BYTES);
+        return (int) Math.max(neededBytes, preferred);
     }
 
     private CharConversionException notText(CoderResult result) throws IOException {
-        Place here = place(to - from);
+        TextPosition errorPosition = position(bufferEnd - bufferStart);
         if (hasNul) {
             return new CharConversionException(
-                    here + ": a NUL character; the file is corrupt or is not text");
+                    errorPosition + ": a NUL character; the file is corrupt or is not text");
         }
-        byte[] offender = new byte[Math.min(result.length(), raw.remaining())];
-        raw.get(raw.position(), offender);
-        String seeming = seemingCharset();
+        byte[] invalidBytes = new byte[Math.min(result.length(), raw.remaining())];
+        raw.get(raw.position(), invalidBytes);
+        String guess = guessCharset();
         return new CharConversionException(
-                here
+                errorPosition
                         + ": the bytes "
-                        + HexFormat.ofDelimiter(" ").withUpperCase().formatHex(offender)
+                        + HexFormat.ofDelimiter(" ").withUpperCase().formatHex(invalidBytes)
                         + " are not valid "
                         + decoder.charset()
                         + "; the file seems to be in "
-                        + (seeming == null ? "an unknown encoding" : seeming)
+                        + (guess == null ? "an unknown encoding" : guess)
                         + ", and must be saved as UTF-8 first");
     }
 
-    private @Nullable String seemingCharset() throws IOException {
-        ByteArrayOutputStream around = new ByteArrayOutputStream();
-        around.write(ahead, from, to - from);
-        around.write(raw.array(), raw.position(), raw.remaining());
-        around.writeBytes(in.readNBytes(CHUNK_BYTES));
+    private @Nullable String guessCharset() throws IOException {
+        ByteArrayOutputStream sample = new ByteArrayOutputStream();
+        sample.write(buffer, bufferStart, bufferEnd - bufferStart);
+        sample.write(raw.array(), raw.position(), raw.remaining());
+        sample.writeBytes(in.readNBytes(CHUNK_BYTES));
         UniversalDetector detector = new UniversalDetector();
-        detector.handleData(around.toByteArray());
+        detector.handleData(sample.toByteArray());
         detector.dataEnd();
         return detector.getDetectedCharset();
     }

@@ -13,7 +13,7 @@ public interface RecordReader {
      * @param json the record as a JSON object, in UTF-8
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    record Found(long line, byte[] json) {}
+    record InputRecord(long line, byte[] json) {}
 
     /**
      * The next record, or null behind the last one.
@@ -21,13 +21,13 @@ public interface RecordReader {
      * @throws ProblemException where it cannot be made out
      * @throws IOException where nothing more can
      */
-    @Nullable Found next() throws IOException;
+    @Nullable InputRecord next() throws IOException;
 
     /**
      * After a record that could not be made out, goes on to what looks like the next one. Returns
      * the last line that was passed over.
      */
-    long passOver() throws IOException;
+    long skipInvalidRecord() throws IOException;
 
     /**
      * Those of a text: JSON where it begins as JSON does, or else a table.
@@ -35,7 +35,7 @@ public interface RecordReader {
      * @param keyField the field that holds the key, or null where the records say it in another way
      */
     static RecordReader of(LookaheadReader text, @Nullable String keyField) throws IOException {
-        return keyField == null || JsonRecordReader.isAhead(text)
+        return keyField == null || JsonRecordReader.looksLikeJson(text)
                 ? new JsonRecordReader(text)
                 : new CsvRecordReader(text, keyField);
     }

@@ -34,7 +34,7 @@ public final class AcceptLossCommand implements Subcommand {
     public Integer call() {
         client.client()
                 .request("POST", "/v1/cluster/accept-loss?epoch=" + epoch, Map.of(), new byte[0])
-                .successful();
+                .requireSuccess();
         try (StandardOutput console = new StandardOutput()) {
             console.line("accepted; 'status' shows the partitions that remain to be fetched");
         }

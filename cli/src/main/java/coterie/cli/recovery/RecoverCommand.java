@@ -84,16 +84,17 @@ public final class RecoverCommand implements Subcommand {
     @Override
     public Integer call() throws StartException, IOException {
         if (export != null && (confirm != null || !files.isEmpty() || directories.size() != 1)) {
-            throw wrong("--export requires exactly one --data and no other option");
+            throw usageError("--export requires exactly one --data and no other option");
         }
-        StandardStream.requireOneReader(command.commandLine());
-        if (!files.contains(StandardStream.NAME) && !StandardStream.NAME.equals(export)) {
+        StandardStream.requireAtMostOneStdinArgument(command.commandLine());
+        if (!files.contains(StandardStream.DASH) && !StandardStream.DASH.equals(export)) {
             return recover(files, null);
         }
         Path scratch = Files.createTempDirectory("coterie-recover");
         Path copy = scratch.resolve("standard-input");
         try {
-            return recover(StandardStream.spooled(files, copy), export == null ? null : copy);
+            return recover(
+                    StandardStream.spoolStandardInput(files, copy), export == null ? null : copy);
         } finally {
             Files.deleteIfExists(copy);
             Files.delete(scratch);
@@ -101,16 +102,16 @@ public final class RecoverCommand implements Subcommand {
     }
 
     /**
-     * @param printed the scratch file for an export to standard output, or null
+     * @param scratchFile the scratch file for an export to standard output, or null
      */
-    private int recover(List<Path> with, @Nullable Path printed)
+    private int recover(List<Path> exportedFiles, @Nullable Path scratchFile)
             throws StartException, IOException {
         try (ClusterRecovery recovery =
-                        ClusterRecovery.open(directories, with, new SecureRandom());
+                        ClusterRecovery.open(directories, exportedFiles, new SecureRandom());
                 StandardOutput console = new StandardOutput()) {
-            if (printed != null) {
-                recovery.export(printed);
-                console.write(Files.readAllBytes(printed));
+            if (scratchFile != null) {
+                recovery.export(scratchFile);
+                console.write(Files.readAllBytes(scratchFile));
                 return 0;
             }
             if (export != null) {
@@ -121,40 +122,40 @@ public final class RecoverCommand implements Subcommand {
                                 + "; copy it to the machine where you run 'recover --with'");
                 return 0;
             }
-            survivors(recovery.survivors()).forEach(console::line);
+            survivorTable(recovery.survivors()).forEach(console::line);
             RecoveryPlan plan = recovery.plan();
             if (confirm == null) {
                 console.line("");
                 describe(plan).forEach(console::line);
                 return 0;
             }
-            if (!confirm.equals(plan.cluster().value())) {
-                throw wrong(
+            if (!confirm.equals(plan.clusterId().value())) {
+                throw usageError(
                         "--confirm is '"
                                 + confirm
                                 + "', but the cluster is "
-                                + plan.cluster()
+                                + plan.clusterId()
                                 + "; nothing was changed");
             }
-            recovery.carryOut(plan);
+            recovery.execute(plan);
             console.line("");
-            done(plan).forEach(console::line);
+            describeNextSteps(plan).forEach(console::line);
             return 0;
         }
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(command.commandLine(), message);
     }
 
-    private static List<String> survivors(List<Survivor> survivors) {
+    private static List<String> survivorTable(List<Survivor> survivors) {
         return new TextTable<>(survivors)
                 .column("NODE", survivor -> survivor.node().value())
-                .column("CLUSTER", survivor -> survivor.cluster().value())
-                .column("GENERATION", survivor -> survivor.knows().generation())
-                .column("ENTRIES", survivor -> survivor.knows().slots())
-                .column("EPOCH", survivor -> epoch(survivor.knows().state()))
-                .column("VOTES", survivor -> survivor.knows().mayVote() ? "yes" : "no")
+                .column("CLUSTER", survivor -> survivor.bootstrapId().value())
+                .column("GENERATION", survivor -> survivor.log().generation())
+                .column("ENTRIES", survivor -> survivor.log().entryCount())
+                .column("EPOCH", survivor -> epoch(survivor.log().state()))
+                .column("VOTES", survivor -> survivor.log().mayVote() ? "yes" : "no")
                 .column("FOUND IN", Survivor::path)
                 .lines();
     }
@@ -165,37 +166,37 @@ public final class RecoverCommand implements Subcommand {
 
     private static List<String> describe(RecoveryPlan plan) {
         List<String> lines = new ArrayList<>();
-        List<NodeId> voters = plan.longest().knows().voters().nodes();
+        List<NodeId> voters = plan.logSource().log().voters().nodes();
         lines.add(
                 "A majority of the voters "
                         + names(voters)
                         + " is missing. A new generation of the metadata log would start:");
-        lines.add("  with the log of " + plan.longest().node() + ", the longest;");
+        lines.add("  with the log of " + plan.logSource().node() + ", the longest;");
         lines.add("  with " + names(plan.voters()) + " as the initial voters;");
         lines.add(
                 "  at epoch "
                         + plan.epoch()
                         + ", far above any that the lost nodes can have reached.");
-        if (!plan.absent().isEmpty()) {
+        if (!plan.absentMembers().isEmpty()) {
             lines.add(
                     "No state was given for "
-                            + names(plan.absent())
+                            + names(plan.absentMembers())
                             + ". Changes that only these nodes know are lost. If one of them still"
                             + " has its disk, stop here and add its file.");
         }
         lines.add("");
-        lines.add("To proceed, run the same command with --confirm " + plan.cluster());
+        lines.add("To proceed, run the same command with --confirm " + plan.clusterId());
         return lines;
     }
 
-    private static List<String> done(RecoveryPlan plan) {
+    private static List<String> describeNextSteps(RecoveryPlan plan) {
         List<String> lines = new ArrayList<>();
         lines.add("A new generation has started with the voters " + names(plan.voters()) + ".");
         lines.add(
                 "Start these nodes, then the other survivors. Any node that returns later follows"
                         + " them.");
-        if (!plan.absent().isEmpty()) {
-            lines.add("Then remove: coterie remove " + names(plan.absent()) + " --wait");
+        if (!plan.absentMembers().isEmpty()) {
+            lines.add("Then remove: coterie remove " + names(plan.absentMembers()) + " --wait");
         }
         return lines;
     }

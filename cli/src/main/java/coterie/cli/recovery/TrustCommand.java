@@ -1,7 +1,7 @@
 package coterie.cli.recovery;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.cli.admin.ChangeCommand;
+import coterie.cli.admin.RingChangeCommand;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -32,12 +32,12 @@ public final class TrustCommand implements Subcommand {
 
     @Override
     public Integer call() {
-        String path = ChangeCommand.ChangeCall.path(id) + "/trust";
+        String path = RingChangeCommand.ChangeRequest.path(id) + "/trust";
         JsonNode awaited =
                 ResponseJson.parse(
                                 client.client()
                                         .request("POST", path, Map.of(), new byte[0])
-                                        .successful()
+                                        .requireSuccess()
                                         .body())
                         .path("awaited");
         try (StandardOutput console = new StandardOutput()) {

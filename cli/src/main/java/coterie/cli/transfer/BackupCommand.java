@@ -41,7 +41,7 @@ public final class BackupCommand implements Subcommand {
 
     @Override
     public Integer call() throws IOException {
-        if (file.equals(StandardStream.NAME)) {
+        if (file.equals(StandardStream.DASH)) {
             print();
         } else {
             save();
@@ -54,25 +54,25 @@ public final class BackupCommand implements Subcommand {
             throw new ProblemException("backup-failed: " + file + " is not a file");
         }
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
-        Path part = null;
+        Path partialFile = null;
         try {
             // Only its owner may read a temporary file, and so the backup.
-            part = Files.createTempFile(directory, file.getFileName() + ".", ".part");
-            part.toFile().deleteOnExit();
+            partialFile = Files.createTempFile(directory, file.getFileName() + ".", ".part");
+            partialFile.toFile().deleteOnExit();
             String summary;
-            try (FileOutputStream out = new FileOutputStream(part.toFile())) {
+            try (FileOutputStream out = new FileOutputStream(partialFile.toFile())) {
                 summary = download(out);
                 out.getFD().sync();
             }
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(partialFile, file, StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncDirectory(directory);
             System.out.println(file + ": " + summary);
         } catch (IOException e) {
             throw new ProblemException(
                     "backup-failed: " + file + " was not changed: " + FileProblem.reason(e));
         } finally {
-            if (part != null) {
-                Files.deleteIfExists(part);
+            if (partialFile != null) {
+                Files.deleteIfExists(partialFile);
             }
         }
     }
@@ -88,9 +88,10 @@ public final class BackupCommand implements Subcommand {
 
     /** Verifies the backup while it is copied, and returns its description. */
     private String download(OutputStream out) throws IOException {
-        try (Copying in = new Copying(client.client().download("/v1/node/backup"), out)) {
+        try (TeeInputStream in =
+                new TeeInputStream(client.client().download("/v1/node/backup"), out)) {
             BackupFile.Manifest manifest = BackupFile.check(in);
-            in.requireEnd();
+            in.requireZipEndRecord();
             return manifest.node()
                     + " at "
                     + Instant.ofEpochMilli(manifest.takenAtMillis())
@@ -101,27 +102,27 @@ public final class BackupCommand implements Subcommand {
     }
 
     /** Writes everything that is read from it to another stream. */
-    private static final class Copying extends InputStream {
+    private static final class TeeInputStream extends InputStream {
 
         /** The last record of a ZIP file, which readers of files need and stream readers skip. */
-        private static final int END_BYTES = 22;
+        private static final int END_RECORD_BYTES = 22;
 
         private static final int END_SIGNATURE = 0x504b0506;
 
         private final InputStream in;
         private final OutputStream out;
-        private final byte[] last = new byte[END_BYTES];
+        private final byte[] tail = new byte[END_RECORD_BYTES];
         private long count;
 
-        Copying(InputStream in, OutputStream out) {
+        TeeInputStream(InputStream in, OutputStream out) {
             this.in = in;
             this.out = out;
         }
 
         @Override
         public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            byte[] buffer = new byte[1];
+            return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
         }
 
         @Override
@@ -138,18 +139,22 @@ public final class BackupCommand implements Subcommand {
             }
             if (read > 0) {
                 out.write(bytes, from, read);
-                StandardOutput.check();
+                StandardOutput.requireNoWriteError();
                 count += read;
-                int kept = Math.max(0, END_BYTES - read);
-                System.arraycopy(last, END_BYTES - kept, last, 0, kept);
+                int kept = Math.max(0, END_RECORD_BYTES - read);
+                System.arraycopy(tail, END_RECORD_BYTES - kept, tail, 0, kept);
                 System.arraycopy(
-                        bytes, from + read - (END_BYTES - kept), last, kept, END_BYTES - kept);
+                        bytes,
+                        from + read - (END_RECORD_BYTES - kept),
+                        tail,
+                        kept,
+                        END_RECORD_BYTES - kept);
             }
             return read;
         }
 
-        void requireEnd() throws IOException {
-            if (ByteBuffer.wrap(last).getInt() != END_SIGNATURE) {
+        void requireZipEndRecord() throws IOException {
+            if (ByteBuffer.wrap(tail).getInt() != END_SIGNATURE) {
                 throw new IOException("the response is not a complete backup: it is truncated");
             }
         }

@@ -5,8 +5,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import coterie.cli.records.ObjectLine;
-import coterie.cli.transfer.ExportIndex.Part;
+import coterie.cli.records.ExportLine;
+import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.http.ExportDocuments;
 import coterie.http.keys.ObjectDocument;
 import coterie.replication.api.BucketProperties;
@@ -31,17 +31,17 @@ import java.util.TreeMap;
 final class BackupExport implements BackupReader.Visitor {
 
     /** Stands for the cluster's id in the index, so that no export of a cluster resumes it. */
-    static final String SOURCE = "backups";
+    static final String PLACEHOLDER_CLUSTER_ID = "backups";
 
     /** Keys of all buckets arrive mixed, and there may be too many files to keep open. */
     private static final int MAX_BUFFERED_BYTES = 8 << 20;
 
     private final Path directory;
     private final Omissions omissions;
-    private final Map<Part, Path> files = new LinkedHashMap<>();
+    private final Map<BucketPart, Path> files = new LinkedHashMap<>();
     private final Map<Path, List<byte[]>> buffered = new LinkedHashMap<>();
     private long bufferedBytes;
-    private long keys;
+    private long keyCount;
 
     BackupExport(Path directory, Omissions omissions) {
         this.directory = directory;
@@ -50,22 +50,26 @@ final class BackupExport implements BackupReader.Visitor {
 
     /** Returns the number of keys. */
     long write(BackupReader backups) throws IOException {
-        ClusterMetadata agreed = backups.agreed();
+        ClusterMetadata metadata = backups.metadata();
         // Unfinished until the end, whichever parts there turn out to be.
-        ExportIndex.begin(SOURCE, Map.of(), List.of(new Part("unknown", false)))
+        ExportIndex.begin(
+                        PLACEHOLDER_CLUSTER_ID, Map.of(), List.of(new BucketPart("unknown", false)))
                 .save(directory, 0, null, 0);
         omissions.clear();
-        backups.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
+        backups.membersWithoutBackup()
+                .forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
         Map<String, JsonNode> properties = new TreeMap<>();
         JsonMapper json = new JsonMapper();
-        agreed.buckets()
-                .forEach((bucket, own) -> {
-                    properties.put(bucket, json.valueToTree(ExportDocuments.properties(own)));
-                    noteMissing(backups, own.n(), bucket);
+        metadata.buckets()
+                .forEach((bucket, bucketProperties) -> {
+                    properties.put(
+                            bucket, json.valueToTree(ExportDocuments.properties(bucketProperties)));
+                    reportMissingPartitions(backups, bucketProperties.n(), bucket);
                 });
-        noteMissing(backups, BucketProperties.DEFAULT.n(), "all without properties");
-        if (agreed.strong().areInUse()) {
-            noteMissing(backups, agreed.strong().copies(), "all with strong keys");
+        reportMissingPartitions(backups, BucketProperties.DEFAULT.n(), "all without properties");
+        if (metadata.strong().isInUse()) {
+            reportMissingPartitions(
+                    backups, metadata.strong().replicaCount(), "all with strong keys");
         }
         backups.read(this);
         flush();
@@ -74,49 +78,51 @@ final class BackupExport implements BackupReader.Visitor {
                 channel.force(true);
             }
         }
-        ExportIndex.begin(SOURCE, properties, List.copyOf(files.keySet()))
+        ExportIndex.begin(PLACEHOLDER_CLUSTER_ID, properties, List.copyOf(files.keySet()))
                 .save(directory, files.size(), null, 0);
-        return keys;
+        return keyCount;
     }
 
-    private void noteMissing(BackupReader backups, int replicas, String buckets) {
-        long partitions = backups.missingPartitions(replicas);
+    private void reportMissingPartitions(
+            BackupReader backups, int replicas, String bucketDescription) {
+        long partitions = backups.countMissingPartitions(replicas);
         if (partitions > 0) {
             omissions.add(
-                    Omissions.Kind.INCOMPLETE_BUCKET, buckets + ": " + partitions + " partitions");
+                    Omissions.Kind.INCOMPLETE_BUCKET,
+                    bucketDescription + ": " + partitions + " partitions");
         }
     }
 
     @Override
-    public void ordinary(Key key, Siblings siblings) throws IOException {
-        add(new Part(key.bucket(), false), ExportDocuments.objectDocument(key, siblings));
+    public void onOrdinaryKey(Key key, Siblings siblings) throws IOException {
+        add(new BucketPart(key.bucket(), false), ExportDocuments.objectDocument(key, siblings));
     }
 
     @Override
-    public void strong(Key key, String version, Content content) throws IOException {
-        add(new Part(key.bucket(), true), ObjectDocument.toJson(key, version, content));
+    public void onStrongKey(Key key, String version, Content content) throws IOException {
+        add(new BucketPart(key.bucket(), true), ObjectDocument.toJson(key, version, content));
     }
 
     @Override
-    public void table(String name) {
+    public void onTable(String name) {
         omissions.add(Omissions.Kind.TABLE, name);
     }
 
     @Override
-    public void corrupt(Key key, boolean isLost) {
+    public void onCorruptCopy(Key key, boolean isLost) {
         omissions.add(isLost ? Omissions.Kind.CORRUPT_KEY : Omissions.Kind.CORRUPT_COPY, key);
     }
 
-    private void add(Part part, byte[] document) throws IOException {
+    private void add(BucketPart part, byte[] document) throws IOException {
         Path file = files.get(part);
         if (file == null) {
             file = Files.write(part.file(directory, files.size()), new byte[0]);
             files.put(part, file);
         }
-        byte[] line = ObjectLine.of(document);
+        byte[] line = ExportLine.fromDocument(document);
         buffered.computeIfAbsent(file, _ -> new ArrayList<>()).add(line);
         bufferedBytes += line.length;
-        keys++;
+        keyCount++;
         if (bufferedBytes >= MAX_BUFFERED_BYTES) {
             flush();
         }

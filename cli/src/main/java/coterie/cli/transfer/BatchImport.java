@@ -3,9 +3,9 @@ package coterie.cli.transfer;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
-import coterie.cli.records.Batches;
-import coterie.cli.records.ObjectLine;
-import coterie.cli.transfer.LineWriters.Pending;
+import coterie.cli.records.BatchClient;
+import coterie.cli.records.ExportLine;
+import coterie.cli.transfer.LineWriters.PendingLine;
 import coterie.http.edge.PercentEncoding;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -25,140 +25,145 @@ final class BatchImport {
     private static final int MAX_CONCURRENT = 4;
 
     /** Hears of each line that needs no further request. */
-    interface Progress {
-        void done(Pending line, boolean wasWritten);
+    interface OutcomeListener {
+        void onDone(PendingLine line, boolean wasWritten);
 
-        void failed(Pending line, RuntimeException cause);
+        void onFailure(PendingLine line, RuntimeException cause);
     }
 
     private final ImportedLine.Target target;
-    private final Batches batches;
-    private final Progress progress;
-    private final Semaphore turns = new Semaphore(MAX_CONCURRENT);
+    private final BatchClient batches;
+    private final OutcomeListener listener;
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
 
-    BatchImport(ImportedLine.Target target, Progress progress) {
+    BatchImport(ImportedLine.Target target, OutcomeListener listener) {
         this.target = target;
-        this.batches = new Batches(target.client());
-        this.progress = progress;
+        this.batches = new BatchClient(target.client());
+        this.listener = listener;
     }
 
     /**
      * Stores lines of different keys.
      *
-     * @param written the contexts of earlier writes, by path
+     * @param writeContexts the contexts of earlier writes, by path
      * @return the lines that must be stored one by one: strong keys, siblings, maps, and all that
      *     were rejected
      */
-    List<Pending> store(List<Pending> group, Map<String, String> written) {
-        List<Pending> simple =
+    List<PendingLine> store(List<PendingLine> group, Map<String, String> writeContexts) {
+        List<PendingLine> batchable =
                 group.stream()
                         .filter(pending ->
-                                pending.line().wanted().size() == 1 && !pending.line().hasMap())
+                                pending.line().siblings().size() == 1 && !pending.line().hasMap())
                         .toList();
-        if (simple.size() < 2 || target.space() == KeySpacePath.STRONG || !batches.isAvailable()) {
+        if (batchable.size() < 2
+                || target.space() == KeySpacePath.STRONG
+                || !batches.isAvailable()) {
             return group;
         }
-        Set<Long> done = new HashSet<>();
-        turns.acquireUninterruptibly();
+        Set<Long> handled = new HashSet<>();
+        permits.acquireUninterruptibly();
         try {
-            store(simple, written, done);
+            store(batchable, writeContexts, handled);
         } finally {
-            turns.release();
+            permits.release();
         }
-        return group.stream().filter(pending -> !done.contains(pending.place())).toList();
+        return group.stream().filter(pending -> !handled.contains(pending.recordIndex())).toList();
     }
 
-    private void store(List<Pending> lines, Map<String, String> written, Set<Long> done) {
-        List<Pending> changed = new ArrayList<>();
+    private void store(
+            List<PendingLine> lines, Map<String, String> writeContexts, Set<Long> handled) {
+        List<PendingLine> changed = new ArrayList<>();
         List<byte[]> writes = new ArrayList<>();
-        Iterator<Pending> read = lines.iterator();
+        Iterator<PendingLine> unread = lines.iterator();
         batches.read(
                 lines.stream()
                         .map(line ->
-                                Batches.request(
+                                BatchClient.encodeRequest(
                                         "get",
                                         target.bucket(),
                                         key(line),
-                                        written.get(path(line)),
+                                        writeContexts.get(path(line)),
                                         null))
                         .toList(),
                 target.readHeaders(),
-                held -> {
-                    Pending line = read.next();
-                    if (!held.isFound() && held.status() != 404) {
+                current -> {
+                    PendingLine line = unread.next();
+                    if (!current.isFound() && current.status() != 404) {
                         return true;
                     }
-                    if (ImportedLine.isIn(
-                            target, held.status(), held.line(), line.line().wanted())) {
-                        done.add(line.place());
-                        progress.done(line, false);
+                    if (ImportedLine.isAlreadyStored(
+                            target, current.status(), current.line(), line.line().siblings())) {
+                        handled.add(line.recordIndex());
+                        listener.onDone(line, false);
                     } else {
-                        ObjectLine.Restored value = line.line().wanted().getFirst();
+                        ExportLine.ImportValue value = line.line().siblings().getFirst();
                         changed.add(line);
                         writes.add(
-                                Batches.request(
+                                BatchClient.encodeRequest(
                                         value.bytes() == null ? "delete" : "put",
                                         target.bucket(),
                                         key(line),
-                                        held.context(),
+                                        current.context(),
                                         value));
                     }
                     return true;
                 });
-        List<Batches.Result> results;
+        List<BatchClient.Result> results;
         try {
             results = batches.write(writes, target.writeHeaders());
         } catch (ProblemException | UnreachableException e) {
-            progress.failed(changed.getFirst(), e);
+            listener.onFailure(changed.getFirst(), e);
             return;
         }
-        List<Pending> stored = new ArrayList<>();
+        List<PendingLine> stored = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
-            Batches.Result result = results.get(i);
+            BatchClient.Result result = results.get(i);
             if (result.status() == 204 && result.context() != null) {
-                written.put(path(changed.get(i)), result.context());
-                done.add(changed.get(i).place());
-                progress.done(changed.get(i), true);
+                writeContexts.put(path(changed.get(i)), result.context());
+                handled.add(changed.get(i).recordIndex());
+                listener.onDone(changed.get(i), true);
                 stored.add(changed.get(i));
             } else if (result.status() >= 500) {
-                done.add(changed.get(i).place());
-                progress.failed(changed.get(i), result.problem());
+                handled.add(changed.get(i).recordIndex());
+                listener.onFailure(changed.get(i), result.problem());
             }
         }
-        mergeDuplicates(stored, written);
+        mergeDuplicates(stored, writeContexts);
     }
 
-    private void mergeDuplicates(List<Pending> stored, Map<String, String> written) {
-        List<Pending> suspects = new ArrayList<>();
-        Iterator<Pending> unread = stored.iterator();
+    private void mergeDuplicates(List<PendingLine> stored, Map<String, String> writeContexts) {
+        List<PendingLine> possibleDuplicates = new ArrayList<>();
+        Iterator<PendingLine> unread = stored.iterator();
         batches.read(
                 stored.stream()
-                        .map(line -> Batches.request("get", target.bucket(), key(line), null, null))
+                        .map(line ->
+                                BatchClient.encodeRequest(
+                                        "get", target.bucket(), key(line), null, null))
                         .toList(),
                 target.readHeaders(),
-                held -> {
-                    Pending line = unread.next();
-                    if (held.status() != 200 && held.status() != 404) {
-                        suspects.add(line);
+                current -> {
+                    PendingLine line = unread.next();
+                    if (current.status() != 200 && current.status() != 404) {
+                        possibleDuplicates.add(line);
                     }
                     return true;
                 });
-        unread.forEachRemaining(suspects::add);
-        for (Pending line : suspects) {
+        unread.forEachRemaining(possibleDuplicates::add);
+        for (PendingLine line : possibleDuplicates) {
             try {
-                line.line().mergeDuplicates(target, written);
+                line.line().mergeDuplicates(target, writeContexts);
             } catch (ProblemException | UnreachableException e) {
-                progress.failed(line, e);
+                listener.onFailure(line, e);
                 return;
             }
         }
     }
 
-    private static String key(Pending pending) {
+    private static String key(PendingLine pending) {
         return PercentEncoding.encode(pending.line().key());
     }
 
-    private String path(Pending pending) {
+    private String path(PendingLine pending) {
         return target.space().path(target.bucket(), pending.line().key());
     }
 }

@@ -7,7 +7,7 @@ import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.api.UnreachableException;
-import coterie.cli.transfer.ExportIndex.Part;
+import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.http.ExportDocuments;
 import coterie.http.admin.BackupSource;
 import coterie.http.document.BucketsDocument;
@@ -25,95 +25,99 @@ import java.util.TreeSet;
 final class ClusterBuckets {
 
     /** Longer than a member reuses its report for {@code /v1/buckets}. */
-    private static final Duration REPORT_REUSE = Duration.ofMillis(5_100);
+    private static final Duration REPORT_CACHE_WAIT = Duration.ofMillis(5_100);
 
     /** A member cuts off its report at this many buckets. */
     private static final int MAX_REPORTED_BUCKETS = 2_000;
 
-    private final ApiClient any;
-    private final SortedSet<Part> parts =
-            new TreeSet<>(Comparator.comparing(Part::bucket).thenComparing(Part::strong));
+    private final ApiClient api;
+    private final SortedSet<BucketPart> parts =
+            new TreeSet<>(
+                    Comparator.comparing(BucketPart::bucket).thenComparing(BucketPart::strong));
     private final Map<String, JsonNode> properties = new TreeMap<>();
-    private final SortedSet<String> missing = new TreeSet<>();
+    private final SortedSet<String> unreachableMembers = new TreeSet<>();
 
     /**
-     * @param allowsMissing whether members may be down
+     * @param allowsUnreachableMembers whether members may be down
      */
-    ClusterBuckets(MemberClients clients, boolean allowsMissing) throws InterruptedException {
-        this.any = clients.any();
-        SortedMap<String, String> members = any.members();
-        for (ClusterDocument.Member member : any.status().members()) {
+    ClusterBuckets(MemberClients clients, boolean allowsUnreachableMembers)
+            throws InterruptedException {
+        this.api = clients.anyNode();
+        SortedMap<String, String> members = api.memberAddresses();
+        for (ClusterDocument.Member member : api.status().members()) {
             if (!member.reachable() && members.remove(member.id()) != null) {
-                missing.add(member.id());
+                unreachableMembers.add(member.id());
             }
         }
-        if (!missing.isEmpty() && !allowsMissing) {
+        if (!unreachableMembers.isEmpty() && !allowsUnreachableMembers) {
             throw new ProblemException(
                     "not-exported: these members are unreachable: "
-                            + String.join(", ", missing)
+                            + String.join(", ", unreachableMembers)
                             + "; start them, or use --allow-missing");
         }
         try {
-            members.forEach((id, address) -> askMember(clients.connect(id, address)));
+            members.forEach((id, address) -> addBucketsOf(clients.connect(id, address)));
         } catch (ProblemException | UnreachableException e) {
-            if (!askThroughGivenNode()) {
+            if (!addFromClusterListing()) {
                 throw e;
             }
         }
     }
 
     /** The members that are down. */
-    SortedSet<String> missing() {
-        return missing;
+    SortedSet<String> unreachableMembers() {
+        return unreachableMembers;
     }
 
-    ExportIndex export() {
-        return ExportIndex.begin(any.cluster(), properties, parts.stream().toList());
+    ExportIndex newExportIndex() {
+        return ExportIndex.begin(api.clusterId(), properties, parts.stream().toList());
     }
 
-    private void askMember(ApiClient member) {
-        BackupSource.Buckets held =
+    private void addBucketsOf(ApiClient member) {
+        BackupSource.Buckets buckets =
                 member.withTimeout(ApiClient.LONGEST_TIMEOUT)
                         .get("/v1/node/buckets")
                         .as(BackupSource.Buckets.class);
-        held.ordinary().forEach(name -> parts.add(new Part(name, false)));
-        held.strong().forEach(name -> parts.add(new Part(name, true)));
-        held.configured().forEach(name -> properties.computeIfAbsent(name, any::properties));
+        buckets.ordinary().forEach(name -> parts.add(new BucketPart(name, false)));
+        buckets.strong().forEach(name -> parts.add(new BucketPart(name, true)));
+        buckets.configured()
+                .forEach(name -> properties.computeIfAbsent(name, api::bucketProperties));
     }
 
     /** For a cluster behind a load balancer or a tunnel. Returns whether the list is complete. */
-    private boolean askThroughGivenNode() throws InterruptedException {
-        ApiClient.ApiResponse first = any.get("/v1/buckets");
+    private boolean addFromClusterListing() throws InterruptedException {
+        ApiClient.ApiResponse first = api.get("/v1/buckets");
         if (first.status() != 200 || !ResponseJson.parse(first.body()).has("buckets")) {
             return false;
         }
         // The first response may lack a bucket that was created just before the export.
-        Thread.sleep(REPORT_REUSE);
-        BucketsDocument list = any.get("/v1/buckets").as(BucketsDocument.class);
+        Thread.sleep(REPORT_CACHE_WAIT);
+        BucketsDocument list = api.get("/v1/buckets").as(BucketsDocument.class);
         JsonMapper json = new JsonMapper();
         JsonNode defaults = json.valueToTree(ExportDocuments.properties(BucketProperties.DEFAULT));
         for (BucketsDocument.Bucket bucket : list.buckets()) {
-            parts.add(new Part(bucket.name(), bucket.strong()));
+            parts.add(new BucketPart(bucket.name(), bucket.strong()));
             if (bucket.strong()) {
                 continue;
             }
             // Version 0.2.0 does not list the properties.
-            JsonNode own =
+            JsonNode bucketProperties =
                     bucket.properties() == null
-                            ? any.properties(bucket.name())
+                            ? api.bucketProperties(bucket.name())
                             : json.valueToTree(bucket.properties());
-            if (!own.equals(defaults)) {
-                properties.put(bucket.name(), own);
+            if (!bucketProperties.equals(defaults)) {
+                properties.put(bucket.name(), bucketProperties);
             }
         }
-        return list.complete() || (!missing.isEmpty() && onlyMissingAreAbsent());
+        return list.complete()
+                || (!unreachableMembers.isEmpty() && isCompleteExceptForDownMembers());
     }
 
     /** The list does not say why it is incomplete, so the other causes are ruled out. */
-    private boolean onlyMissingAreAbsent() {
-        for (JsonNode node : any.document("/v1/cluster/load").path("nodes")) {
+    private boolean isCompleteExceptForDownMembers() {
+        for (JsonNode node : api.getJson("/v1/cluster/load").path("nodes")) {
             if (!node.path("state").asText().equals("ok")
-                    && !missing.contains(node.path("id").asText())) {
+                    && !unreachableMembers.contains(node.path("id").asText())) {
                 return false;
             }
         }

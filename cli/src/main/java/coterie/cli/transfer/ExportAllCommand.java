@@ -71,13 +71,14 @@ public final class ExportAllCommand implements Subcommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        StandardStream.requireDirectory(command.commandLine(), directory);
-        StandardStream.requireOneReader(command.commandLine());
+        StandardStream.rejectDashAsDirectory(command.commandLine(), directory);
+        StandardStream.requireAtMostOneStdinArgument(command.commandLine());
         Omissions omissions = new Omissions(directory);
-        int tokens = backups.isEmpty() ? fromCluster(omissions) : fromBackups(omissions);
-        if (tokens > 0) {
+        int tokenCount =
+                backups.isEmpty() ? exportFromCluster(omissions) : exportFromBackups(omissions);
+        if (tokenCount > 0) {
             System.err.println(
-                    "coterie: warning: access tokens, which are never exported: " + tokens);
+                    "coterie: warning: access tokens, which are never exported: " + tokenCount);
         }
         if (omissions.report()) {
             throw new ProblemException(
@@ -90,16 +91,16 @@ public final class ExportAllCommand implements Subcommand {
     }
 
     /** The unfinished export of this source in the directory, or null if there is none. */
-    private @Nullable ExportIndex unfinished(String source) throws IOException {
-        ExportIndex export = ExportIndex.in(Files.createDirectories(directory));
-        if (export == null && ExportIndex.hasParts(directory)) {
+    private @Nullable ExportIndex loadUnfinishedExport(String sourceClusterId) throws IOException {
+        ExportIndex export = ExportIndex.load(Files.createDirectories(directory));
+        if (export == null && ExportIndex.hasBucketFiles(directory)) {
             throw new ProblemException(
                     "not-exported: "
                             + directory
                             + " contains exported buckets without their export.json, which would be"
                             + " overwritten; choose another directory");
         }
-        if (export != null && (export.isFinished() || !export.cluster().equals(source))) {
+        if (export != null && (export.isFinished() || !export.cluster().equals(sourceClusterId))) {
             throw new ProblemException(
                     "not-exported: "
                             + directory
@@ -109,56 +110,59 @@ public final class ExportAllCommand implements Subcommand {
     }
 
     /** Returns the number of access tokens. */
-    private int fromBackups(Omissions omissions) throws IOException {
-        var _ = unfinished(BackupExport.SOURCE);
+    private int exportFromBackups(Omissions omissions) throws IOException {
+        var _ = loadUnfinishedExport(BackupExport.PLACEHOLDER_CLUSTER_ID);
         Path copy = directory.resolve("standard-input.zip");
         try {
             List<BackupFile> files = new ArrayList<>();
-            for (Path file : StandardStream.spooled(backups, copy)) {
+            for (Path file : StandardStream.spoolStandardInput(backups, copy)) {
                 files.add(BackupFile.open(file));
             }
             BackupReader reader = new BackupReader(files);
-            if (!reader.missing().isEmpty() && !allowsMissing) {
+            if (!reader.membersWithoutBackup().isEmpty() && !allowsMissing) {
                 throw new ProblemException(
                         "not-exported: there is no backup of "
-                                + reader.missing()
+                                + reader.membersWithoutBackup()
                                 + "; add the files, or use --allow-missing");
             }
             System.err.println(new BackupExport(directory, omissions).write(reader) + " keys");
-            return reader.agreed().credentials().size();
+            return reader.metadata().credentials().size();
         } finally {
-            if (backups.contains(StandardStream.NAME)) {
+            if (backups.contains(StandardStream.DASH)) {
                 Files.deleteIfExists(copy);
             }
         }
     }
 
     /** Returns the number of access tokens. */
-    private int fromCluster(Omissions omissions) throws IOException, InterruptedException {
+    private int exportFromCluster(Omissions omissions) throws IOException, InterruptedException {
         ApiClient api = client.client();
-        ExportIndex begun = unfinished(api.cluster());
+        ExportIndex previous = loadUnfinishedExport(api.clusterId());
         // This also requires the admin role, without which /v1/buckets would hide buckets.
-        int tokens = api.get("/v1/tokens").as(TokensDocument.class).tokens().size();
-        ClusterBuckets buckets = new ClusterBuckets(client.members(api), allowsMissing);
+        int tokenCount = api.get("/v1/tokens").as(TokensDocument.class).tokens().size();
+        ClusterBuckets buckets = new ClusterBuckets(client.memberClients(api), allowsMissing);
         reportHints(api);
-        if (begun == null) {
+        if (previous == null) {
             omissions.clear();
         }
         ExportIndex export =
-                begun == null ? buckets.export() : begun.resumed(buckets.export(), directory);
-        buckets.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
-        noteTables(api, omissions);
+                previous == null
+                        ? buckets.newExportIndex()
+                        : previous.resumed(buckets.newExportIndex(), directory);
+        buckets.unreachableMembers()
+                .forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
+        recordOmittedTables(api, omissions);
         omissions.save();
-        export.save(directory, export.done(), export.after(), export.bytes());
-        for (int part = export.done(); part < export.parts().size(); part++) {
-            export(api, export, part, buckets.missing().size(), omissions);
+        export.save(directory, export.finishedPartCount(), export.after(), export.bytes());
+        for (int part = export.finishedPartCount(); part < export.parts().size(); part++) {
+            export(api, export, part, buckets.unreachableMembers().size(), omissions);
             omissions.save();
             export = export.save(directory, part + 1, null, 0);
         }
-        return tokens;
+        return tokenCount;
     }
 
-    private static void noteTables(ApiClient api, Omissions omissions) {
+    private static void recordOmittedTables(ApiClient api, Omissions omissions) {
         try {
             // Tables are strong keys, and an export must not be the request that activates those.
             if (api.hasStrongKeys()) {
@@ -175,7 +179,7 @@ public final class ExportAllCommand implements Subcommand {
     }
 
     private static void reportHints(ApiClient api) {
-        long hints = api.pendingHints();
+        long hints = api.pendingHintCount();
         if (hints > 0) {
             System.err.println(
                     "coterie: warning: pending hints, whose writes are missing unless a primary has them: "
@@ -187,8 +191,9 @@ public final class ExportAllCommand implements Subcommand {
      * How many replicas must respond: all primaries, since a single one may have acknowledged a
      * write, less the members that are down. Null if that leaves none.
      */
-    private @Nullable String replies(ApiClient api, ExportIndex.Part part, int missing) {
-        if (missing == 0 || part.strong()) {
+    private @Nullable String readQuorum(
+            ApiClient api, ExportIndex.BucketPart part, int downMemberCount) {
+        if (downMemberCount == 0 || part.strong()) {
             return "all";
         }
         Map<String, String> headers = new HashMap<>(timeout.headers());
@@ -200,58 +205,62 @@ public final class ExportAllCommand implements Subcommand {
                         ? ResponseJson.parse(probe.body()).path("required").asInt()
                         : 0;
         if (replicas == 0) {
-            probe.successful();
+            probe.requireSuccess();
             return "all";
         }
-        return replicas > missing ? Integer.toString(replicas - missing) : null;
+        return replicas > downMemberCount ? Integer.toString(replicas - downMemberCount) : null;
     }
 
     private void export(
-            ApiClient api, ExportIndex export, int number, int missing, Omissions omissions)
+            ApiClient api,
+            ExportIndex export,
+            int partIndex,
+            int downMemberCount,
+            Omissions omissions)
             throws IOException {
-        ExportIndex.Part part = export.parts().get(number);
+        ExportIndex.BucketPart part = export.parts().get(partIndex);
         try (FileOutputStream out =
-                new FileOutputStream(export.file(directory, number).toFile(), true)) {
+                new FileOutputStream(export.file(directory, partIndex).toFile(), true)) {
             FileChannel file = out.getChannel();
             boolean resumes = file.size() >= export.bytes();
             file.truncate(resumes ? export.bytes() : 0);
-            String replies = replies(api, part, missing);
-            if (replies == null) {
+            String readQuorum = readQuorum(api, part, downMemberCount);
+            if (readQuorum == null) {
                 omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, part.bucket());
                 return;
             }
-            Consumer<List<String>> paged =
+            Consumer<List<String>> onPage =
                     keys ->
                             unchecked(() -> {
                                 file.force(true);
                                 omissions.save();
                                 if (!keys.isEmpty()) {
-                                    export.save(directory, number, keys.getLast(), file.size());
+                                    export.save(directory, partIndex, keys.getLast(), file.size());
                                 }
                                 System.err.println(
-                                        export.title(number) + ": " + file.size() + " bytes");
+                                        export.title(partIndex) + ": " + file.size() + " bytes");
                             });
             ExportCommand.export(
-                    part.strong() ? api : api.with("Coterie-Quorum", "strict"),
+                    part.strong() ? api : api.withHeader("Coterie-Quorum", "strict"),
                     part.space(),
                     new KeyPages(part.bucket()),
-                    replies,
+                    readQuorum,
                     timeout.headers(),
                     new ExportCommand.Output(
                             bytes -> unchecked(() -> out.write(bytes)),
                             resumes ? export.after() : null,
-                            paged,
+                            onPage,
                             key -> omissions.add(Omissions.Kind.DELETED_KEY, key)));
         }
     }
 
-    private interface Writing {
+    private interface IoAction {
         void run() throws IOException;
     }
 
-    private static void unchecked(Writing writing) {
+    private static void unchecked(IoAction action) {
         try {
-            writing.run();
+            action.run();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

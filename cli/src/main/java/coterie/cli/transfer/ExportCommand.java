@@ -10,9 +10,9 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyPages;
 import coterie.cli.options.StrongOptions;
 import coterie.cli.output.StandardOutput;
-import coterie.cli.records.Batches;
-import coterie.cli.records.ObjectLine;
-import coterie.cli.records.StrongLine;
+import coterie.cli.records.BatchClient;
+import coterie.cli.records.ExportLine;
+import coterie.cli.records.StrongKeyExport;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.ProblemCode;
 import coterie.ring.Key;
@@ -48,7 +48,7 @@ public final class ExportCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
+    @Mixin private final ClientOptions.ReadQuorum readQuorum = new ClientOptions.ReadQuorum();
 
     @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
 
@@ -59,7 +59,7 @@ public final class ExportCommand implements Subcommand {
     @Override
     public Integer call() {
         ApiClient api = client.client();
-        KeySpacePath space = strong.space();
+        KeySpacePath space = strong.keySpace();
         AtomicLong listed = new AtomicLong();
         AtomicLong deleted = new AtomicLong();
         try (StandardOutput console = new StandardOutput()) {
@@ -67,7 +67,7 @@ public final class ExportCommand implements Subcommand {
                     api,
                     space,
                     pages,
-                    replies.orOverlapping(api, space, pages.bucket(), timeout),
+                    readQuorum.quorumForListing(api, space, pages.bucket(), timeout),
                     timeout.headers(),
                     new Output(
                             console::write,
@@ -76,7 +76,7 @@ public final class ExportCommand implements Subcommand {
                             _ -> deleted.incrementAndGet()));
         } catch (ProblemException e) {
             throw space == KeySpacePath.ORDINARY && e.hasCode("quorum-not-met")
-                    ? e.with(
+                    ? e.withSuffix(
                             "\nThe export is incomplete. A lower --r may succeed, but can miss keys.")
                     : e;
         }
@@ -87,7 +87,7 @@ public final class ExportCommand implements Subcommand {
         }
         boolean isEmpty = listed.get() == deleted.get();
         if (space == KeySpacePath.ORDINARY || isEmpty) {
-            reportOtherKeys(api, space, isEmpty);
+            reportKeysInOtherKeySpace(api, space, isEmpty);
         }
         if (isEmpty && new DynamoClient(api).isKnownTable(pages.bucket())) {
             throw new ProblemException(
@@ -99,15 +99,15 @@ public final class ExportCommand implements Subcommand {
     }
 
     /** A bucket's ordinary and strong keys are separate, and one export has only one kind. */
-    private void reportOtherKeys(ApiClient api, KeySpacePath exported, boolean isEmpty) {
-        boolean isStrong = exported == KeySpacePath.ORDINARY;
-        String kind = isStrong ? "strong" : "ordinary";
+    private void reportKeysInOtherKeySpace(ApiClient api, KeySpacePath exported, boolean isEmpty) {
+        boolean areOtherKeysStrong = exported == KeySpacePath.ORDINARY;
+        String kind = areOtherKeysStrong ? "strong" : "ordinary";
         AtomicLong count = new AtomicLong();
         try {
-            if (!isStrong || api.hasStrongKeys()) {
+            if (!areOtherKeysStrong || api.hasStrongKeys()) {
                 pages.forEach(
                         api,
-                        isStrong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY,
+                        areOtherKeysStrong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY,
                         timeout.headers(),
                         keys -> count.addAndGet(keys.size()));
             }
@@ -119,8 +119,8 @@ public final class ExportCommand implements Subcommand {
                             + e.getMessage());
             return;
         }
-        String advice = "; export them " + (isStrong ? "with" : "without") + " --strong";
-        if (count.get() > 0 && isEmpty && isStrong) {
+        String advice = "; export them " + (areOtherKeysStrong ? "with" : "without") + " --strong";
+        if (count.get() > 0 && isEmpty && areOtherKeysStrong) {
             throw new ProblemException(
                     "not-exported: the bucket has only strong keys: " + count + advice);
         }
@@ -138,14 +138,14 @@ public final class ExportCommand implements Subcommand {
      * The destination of a bucket's exported lines.
      *
      * @param after the key after which the export starts, or null
-     * @param paged receives the keys of each page after its lines are written
-     * @param deleted receives each listed key that has no value
+     * @param onPage receives the keys of each page after its lines are written
+     * @param onDeleted receives each listed key that has no value
      */
     record Output(
             Consumer<byte[]> bytes,
             @Nullable String after,
-            Consumer<List<String>> paged,
-            Consumer<Key> deleted) {}
+            Consumer<List<String>> onPage,
+            Consumer<Key> onDeleted) {}
 
     static void export(
             ApiClient api,
@@ -154,24 +154,31 @@ public final class ExportCommand implements Subcommand {
             @Nullable String r,
             Map<String, String> headers,
             Output out) {
-        Map<String, String> lists = new LinkedHashMap<>(headers);
-        Map<String, String> reads = new LinkedHashMap<>(headers);
+        Map<String, String> listHeaders = new LinkedHashMap<>(headers);
+        Map<String, String> readHeaders = new LinkedHashMap<>(headers);
         if (space == KeySpacePath.ORDINARY) {
-            reads.put("Accept", ApiClient.OBJECT_DOCUMENT);
-            ClientOptions.Consistency.put(reads, "Coterie-R", r);
+            readHeaders.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
+            ClientOptions.Consistency.putIfNotNull(readHeaders, "Coterie-R", r);
             // Keys are listed as completely as values are read.
-            ClientOptions.Consistency.put(lists, "Coterie-R", r);
+            ClientOptions.Consistency.putIfNotNull(listHeaders, "Coterie-R", r);
         }
         try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
             Export export =
-                    new Export(api, new Batches(api), space, pages.bucket(), reads, readers, out);
-            pages.forEach(api, space, lists, out.after(), export::print);
+                    new Export(
+                            api,
+                            new BatchClient(api),
+                            space,
+                            pages.bucket(),
+                            readHeaders,
+                            readers,
+                            out);
+            pages.forEach(api, space, listHeaders, out.after(), export::print);
         }
     }
 
     private record Export(
             ApiClient api,
-            Batches batches,
+            BatchClient batches,
             KeySpacePath space,
             String bucket,
             Map<String, String> headers,
@@ -182,7 +189,7 @@ public final class ExportCommand implements Subcommand {
         void print(List<String> keys) {
             int printed = space == KeySpacePath.ORDINARY ? printBatch(keys) : 0;
             printOneByOne(keys.subList(printed, keys.size()));
-            out.paged().accept(keys);
+            out.onPage().accept(keys);
         }
 
         /** Returns how many of the keys are done. */
@@ -190,7 +197,7 @@ public final class ExportCommand implements Subcommand {
             Iterator<String> listed = keys.iterator();
             return batches.read(
                     keys.stream()
-                            .map(key -> Batches.request("get", bucket, key, null, null))
+                            .map(key -> BatchClient.encodeRequest("get", bucket, key, null, null))
                             .toList(),
                     headers,
                     result -> {
@@ -199,66 +206,66 @@ public final class ExportCommand implements Subcommand {
                             out.bytes().accept(result.document());
                             out.bytes().accept(new byte[] {'\n'});
                         } else if (result.status() == 404) {
-                            out.deleted().accept(Key.of(bucket, PercentEncoding.decode(key)));
+                            out.onDeleted().accept(Key.of(bucket, PercentEncoding.decode(key)));
                         }
                         return result.isFound() || result.status() == 404;
                     });
         }
 
         private void printOneByOne(List<String> keys) {
-            Queue<Future<Supplier<ApiClient.ApiResponse>>> begun = new ArrayDeque<>();
-            int asked = 0;
+            Queue<Future<Supplier<ApiClient.ApiResponse>>> inFlight = new ArrayDeque<>();
+            int requested = 0;
             for (String key : keys) {
-                while (asked < keys.size() && begun.size() < CONCURRENT_READS) {
-                    String next = keys.get(asked++);
-                    begun.add(readers.submit(() -> begin(next)));
+                while (requested < keys.size() && inFlight.size() < CONCURRENT_READS) {
+                    String next = keys.get(requested++);
+                    inFlight.add(readers.submit(() -> startRead(next)));
                 }
-                ApiClient.ApiResponse answer = answer(key, begun.remove());
-                if (answer.status() == ProblemCode.OVERLOADED.status()) {
+                ApiClient.ApiResponse response = awaitResponse(key, inFlight.remove());
+                if (response.status() == ProblemCode.OVERLOADED.status()) {
                     // The values that wait at the node may be what fills its allowance.
-                    for (; !begun.isEmpty(); asked--) {
-                        var _ = answer(key, begun.remove());
+                    for (; !inFlight.isEmpty(); requested--) {
+                        var _ = awaitResponse(key, inFlight.remove());
                     }
-                    answer = begin(key).get();
+                    response = startRead(key).get();
                 }
-                print(key, answer);
+                print(key, response);
             }
         }
 
-        private Supplier<ApiClient.ApiResponse> begin(String key) {
+        private Supplier<ApiClient.ApiResponse> startRead(String key) {
             byte[] bytes = PercentEncoding.decode(key);
-            api.requireIntactPath(bucket, bytes);
-            return api.begin("GET", space.path(bucket, bytes), headers, null);
+            api.requireProxyPreservesKeyPath(bucket, bytes);
+            return api.startRequest("GET", space.path(bucket, bytes), headers, null);
         }
 
-        private ApiClient.ApiResponse answer(
-                String key, Future<Supplier<ApiClient.ApiResponse>> begun) {
-            Supplier<ApiClient.ApiResponse> answer = result(begun);
+        private ApiClient.ApiResponse awaitResponse(
+                String key, Future<Supplier<ApiClient.ApiResponse>> inFlight) {
+            Supplier<ApiClient.ApiResponse> response = result(inFlight);
             try {
-                return answer.get();
+                return response.get();
             } catch (UnreachableException e) {
                 // A node does not wait for ever until whoever reads this output has read on.
-                return begin(key).get();
+                return startRead(key).get();
             }
         }
 
         /** A key that has been deleted meanwhile has no line. */
-        private void print(String listed, ApiClient.ApiResponse answer) {
+        private void print(String listed, ApiClient.ApiResponse response) {
             Key key = Key.of(bucket, PercentEncoding.decode(listed));
-            if (answer.isAbsenceOf(key)) {
-                out.deleted().accept(key);
+            if (response.isNotFoundFor(key)) {
+                out.onDeleted().accept(key);
                 return;
             }
-            if (answer.successfulOrAbsent().status() == 404
+            if (response.requireSuccessOrNotFound().status() == 404
                     || (space == KeySpacePath.ORDINARY
-                            && !ObjectLine.keyOf(answer.body()).equals(listed))) {
-                throw ApiClient.changedPath(key);
+                            && !ExportLine.keyOf(response.body()).equals(listed))) {
+                throw ApiClient.pathChangedError(key);
             }
             out.bytes()
                     .accept(
                             space == KeySpacePath.STRONG
-                                    ? StrongLine.of(bucket, key.bytes(), answer)
-                                    : ObjectLine.of(answer.body()));
+                                    ? StrongKeyExport.toExportLine(bucket, key.bytes(), response)
+                                    : ExportLine.fromDocument(response.body()));
             out.bytes().accept(new byte[] {'\n'});
         }
     }

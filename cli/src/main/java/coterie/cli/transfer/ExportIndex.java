@@ -30,29 +30,30 @@ import org.jspecify.annotations.Nullable;
 public record ExportIndex(
         String cluster,
         Map<String, JsonNode> properties,
-        List<Part> parts,
+        List<BucketPart> parts,
         List<Long> lengths,
         @Nullable String after,
         long bytes) {
 
-    private static final String INDEX = "export.json";
+    private static final String FILE_NAME = "export.json";
     private static final ObjectReader READER = new JsonMapper().readerFor(ExportIndex.class);
 
     /** The keys of one bucket and kind. */
-    public record Part(String bucket, boolean strong) {
+    public record BucketPart(String bucket, boolean strong) {
         KeySpacePath space() {
             return strong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY;
         }
 
         /** Numbered, since some file systems take Carts for carts. */
         Path file(Path directory, int index) {
-            return directory.resolve((index + 1) + "-" + KeyParameters.encoded(bucket) + ".jsonl");
+            return directory.resolve(
+                    (index + 1) + "-" + KeyParameters.percentEncode(bucket) + ".jsonl");
         }
     }
 
     /** Null where the directory has none. */
-    static @Nullable ExportIndex in(Path directory) throws IOException {
-        Path index = directory.resolve(INDEX);
+    static @Nullable ExportIndex load(Path directory) throws IOException {
+        Path index = directory.resolve(FILE_NAME);
         try {
             return read(Files.readAllBytes(index), index);
         } catch (NoSuchFileException _) {
@@ -61,7 +62,7 @@ public record ExportIndex(
     }
 
     /** Whether the directory has files that are named like those of parts. */
-    static boolean hasParts(Path directory) throws IOException {
+    static boolean hasBucketFiles(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.anyMatch(
                     file -> String.valueOf(file.getFileName()).matches("[1-9][0-9]*-.+\\.jsonl"));
@@ -89,7 +90,7 @@ public record ExportIndex(
     }
 
     public static ExportIndex begin(
-            String cluster, Map<String, JsonNode> properties, List<Part> parts) {
+            String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
         return new ExportIndex(cluster, properties, parts, List.of(), null, 0);
     }
 
@@ -97,35 +98,39 @@ public record ExportIndex(
      * This export with the buckets and properties that the cluster has now, and without the
      * progress that its files no longer show.
      */
-    ExportIndex resumed(ExportIndex now, Path directory) throws IOException {
-        List<Part> all = Stream.concat(parts.stream(), now.parts.stream()).distinct().toList();
-        int intact = intactParts(directory);
-        return intact == done()
-                ? new ExportIndex(cluster, now.properties, all, lengths, after, bytes)
+    ExportIndex resumed(ExportIndex current, Path directory) throws IOException {
+        List<BucketPart> allParts =
+                Stream.concat(parts.stream(), current.parts.stream()).distinct().toList();
+        int intact = countIntactParts(directory);
+        return intact == finishedPartCount()
+                ? new ExportIndex(cluster, current.properties, allParts, lengths, after, bytes)
                 : new ExportIndex(
-                        cluster, now.properties, all, lengths.subList(0, intact), null, 0);
+                        cluster, current.properties, allParts, lengths.subList(0, intact), null, 0);
     }
 
-    private int intactParts(Path directory) throws IOException {
-        for (int part = 0; part < done(); part++) {
+    private int countIntactParts(Path directory) throws IOException {
+        for (int part = 0; part < finishedPartCount(); part++) {
             Path file = file(directory, part);
             if (!Files.exists(file) || Files.size(file) != lengths.get(part)) {
                 return part;
             }
         }
-        return done();
+        return finishedPartCount();
     }
 
     /** Writes the index with that progress. */
-    public ExportIndex save(Path directory, int wholeParts, @Nullable String lastKey, long length)
+    public ExportIndex save(
+            Path directory, int completeParts, @Nullable String lastKey, long length)
             throws IOException {
-        List<Long> whole = new ArrayList<>(lengths.subList(0, Math.min(done(), wholeParts)));
-        while (whole.size() < wholeParts) {
-            whole.add(Files.size(file(directory, whole.size())));
+        List<Long> completeLengths =
+                new ArrayList<>(lengths.subList(0, Math.min(finishedPartCount(), completeParts)));
+        while (completeLengths.size() < completeParts) {
+            completeLengths.add(Files.size(file(directory, completeLengths.size())));
         }
-        ExportIndex next = new ExportIndex(cluster, properties, parts, whole, lastKey, length);
+        ExportIndex next =
+                new ExportIndex(cluster, properties, parts, completeLengths, lastKey, length);
         DurableFile.replace(
-                directory, INDEX, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
+                directory, FILE_NAME, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
         return next;
     }
 
@@ -134,10 +139,10 @@ public record ExportIndex(
     }
 
     boolean isFinished() {
-        return done() == parts.size();
+        return finishedPartCount() == parts.size();
     }
 
-    int done() {
+    int finishedPartCount() {
         return lengths.size();
     }
 

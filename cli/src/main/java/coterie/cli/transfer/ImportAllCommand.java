@@ -47,36 +47,37 @@ public final class ImportAllCommand implements Subcommand {
     @Option(
             names = "--continue",
             description = "list rejected lines and continue, instead of stopping at the first")
-    private boolean mayContinue;
+    private boolean skipsRejectedLines;
 
     @Parameters(paramLabel = "DIR", description = "the directory that 'export-all' wrote")
     private Path directory = Path.of("");
 
     @Override
     public Integer call() throws IOException {
-        StandardStream.requireDirectory(command.commandLine(), directory);
+        StandardStream.rejectDashAsDirectory(command.commandLine(), directory);
         ExportIndex export = finishedExport();
         ApiClient api = client.client();
         api.requireRole(
-                Grant.Role.WRITE, export.parts().stream().map(ExportIndex.Part::bucket).toList());
+                Grant.Role.WRITE,
+                export.parts().stream().map(ExportIndex.BucketPart::bucket).toList());
         setProperties(api, export);
-        String name = "imported-into-" + KeyParameters.encoded(api.cluster());
+        String name = "imported-into-" + KeyParameters.percentEncode(api.clusterId());
         DurableFile progress = new DurableFile(directory, name);
-        int done =
-                progress.read() instanceof DurableFile.Sound sound
-                        ? ByteBuffer.wrap(sound.bytes()).getInt()
+        int finishedParts =
+                progress.read() instanceof DurableFile.Intact saved
+                        ? ByteBuffer.wrap(saved.bytes()).getInt()
                         : 0;
-        if (done > 0) {
+        if (finishedParts > 0) {
             System.err.println(
                     "skipping the buckets that an earlier run finished: %s; delete %s to start over"
-                            .formatted(done, directory.resolve(name)));
+                            .formatted(finishedParts, directory.resolve(name)));
         }
         boolean isComplete = true;
-        for (; done < export.parts().size(); done++) {
+        for (; finishedParts < export.parts().size(); finishedParts++) {
             if (isComplete && Files.isWritable(directory)) {
-                progress.write(ByteBuffer.allocate(Integer.BYTES).putInt(done).array());
+                progress.write(ByteBuffer.allocate(Integer.BYTES).putInt(finishedParts).array());
             }
-            isComplete &= importPart(api, export, done);
+            isComplete &= importPart(api, export, finishedParts);
         }
         if (!isComplete) {
             throw new ProblemException("incomplete: the lines named above were not imported");
@@ -90,7 +91,7 @@ public final class ImportAllCommand implements Subcommand {
     }
 
     private ExportIndex finishedExport() throws IOException {
-        ExportIndex export = ExportIndex.in(directory);
+        ExportIndex export = ExportIndex.load(directory);
         if (export != null && export.isFinished()) {
             return export;
         }
@@ -99,7 +100,7 @@ public final class ImportAllCommand implements Subcommand {
             reason = "run 'export-all' again to finish it";
         } else if (!Files.exists(directory)) {
             reason = "there is no such directory";
-        } else if (ExportIndex.hasParts(directory)) {
+        } else if (ExportIndex.hasBucketFiles(directory)) {
             reason = "its export.json is missing: restore that, or give each file to 'import'";
         } else {
             reason = "it has no export.json. For a DynamoDB export, use 'import --table'";
@@ -110,20 +111,21 @@ public final class ImportAllCommand implements Subcommand {
 
     private void setProperties(ApiClient api, ExportIndex export) {
         Map<String, JsonNode> changed = new TreeMap<>(export.properties());
-        changed.entrySet().removeIf(one -> one.getValue().equals(api.properties(one.getKey())));
+        changed.entrySet()
+                .removeIf(entry -> entry.getValue().equals(api.bucketProperties(entry.getKey())));
         api.requireRole(Grant.Role.ADMIN, changed.keySet());
         changed.forEach((bucket, properties) ->
                 api.request(
                                 "PUT",
-                                "/v1/buckets/" + KeyParameters.encoded(bucket),
-                                quorums.timeout(),
+                                "/v1/buckets/" + KeyParameters.percentEncode(bucket),
+                                quorums.timeoutHeaders(),
                                 properties.toString().getBytes(UTF_8))
-                        .successful());
+                        .requireSuccess());
     }
 
     /** Returns whether no line was rejected. */
     private boolean importPart(ApiClient api, ExportIndex export, int index) throws IOException {
-        ExportIndex.Part part = export.parts().get(index);
+        ExportIndex.BucketPart part = export.parts().get(index);
         System.err.println(export.title(index));
         Path file = export.file(directory, index);
         if (Files.size(file) != export.lengths().get(index)) {
@@ -135,11 +137,11 @@ public final class ImportAllCommand implements Subcommand {
                             + " bytes, but was exported with "
                             + export.lengths().get(index));
         }
-        Map<String, String> headers = part.strong() ? quorums.timeout() : quorums.headers();
+        Map<String, String> headers = part.strong() ? quorums.timeoutHeaders() : quorums.headers();
         ImportedLine.Target target =
                 new ImportedLine.Target(api, part.space(), part.bucket(), headers, headers);
         try (InputStream in = Files.newInputStream(file)) {
-            return new ImportCommand(mayContinue).importFrom(in, target) == 0;
+            return new ImportCommand(skipsRejectedLines).importFrom(in, target) == 0;
         }
     }
 }

@@ -62,11 +62,9 @@ public final class ImportCommand implements Subcommand {
 
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
 
-    @Mixin
-    private final ClientOptions.Acknowledgements acknowledgements =
-            new ClientOptions.Acknowledgements();
+    @Mixin private final ClientOptions.WriteQuorum writeQuorum = new ClientOptions.WriteQuorum();
 
-    @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
+    @Mixin private final ClientOptions.ReadQuorum readQuorum = new ClientOptions.ReadQuorum();
 
     @Mixin private final StrongOptions strong = new StrongOptions();
 
@@ -81,7 +79,7 @@ public final class ImportCommand implements Subcommand {
     @Option(
             names = "--continue",
             description = "list rejected lines and continue, instead of stopping at the first")
-    private boolean mayContinue;
+    private boolean skipsRejectedLines;
 
     @Option(
             names = "--table",
@@ -108,24 +106,27 @@ public final class ImportCommand implements Subcommand {
     private final AtomicLong expired = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong progress = new AtomicLong();
-    private final AtomicReference<@Nullable Failed> failure = new AtomicReference<>();
+    private final AtomicReference<@Nullable LineFailure> failure = new AtomicReference<>();
 
     /**
      * A line that could not be stored.
      *
-     * @param place its position among the records of the file
+     * @param recordIndex its position among the records of the file
      */
-    private record Failed(long place, RuntimeException cause) {
+    private record LineFailure(long recordIndex, RuntimeException cause) {
 
-        static @Nullable Failed first(@Nullable Failed one, @Nullable Failed other) {
-            return one == null || (other != null && other.place < one.place) ? other : one;
+        static @Nullable LineFailure first(
+                @Nullable LineFailure left, @Nullable LineFailure right) {
+            return left == null || (right != null && right.recordIndex < left.recordIndex)
+                    ? right
+                    : left;
         }
     }
 
     public ImportCommand() {}
 
-    ImportCommand(boolean mayContinue) {
-        this.mayContinue = mayContinue;
+    ImportCommand(boolean skipsRejectedLines) {
+        this.skipsRejectedLines = skipsRejectedLines;
     }
 
     @Override
@@ -146,21 +147,21 @@ public final class ImportCommand implements Subcommand {
             }
         }
         List<TableExportFiles.ItemFile> itemFiles = new ArrayList<>();
-        for (String given : files) {
-            file = given;
-            itemFiles.addAll(TableExportFiles.of(Path.of(given)));
+        for (String argument : files) {
+            file = argument;
+            itemFiles.addAll(TableExportFiles.of(Path.of(argument)));
         }
         try (TableImport table =
                 new TableImport(
                         new DynamoClient(client.client()),
                         bucket,
-                        mayContinue,
+                        skipsRejectedLines,
                         TableImport.BACKOFF)) {
-            for (TableExportFiles.ItemFile data : itemFiles) {
-                file = data.path().toString();
+            for (TableExportFiles.ItemFile itemFile : itemFiles) {
+                file = itemFile.path().toString();
                 System.err.println("reading " + file);
                 try (InputStream in = open()) {
-                    table.read(in, data);
+                    table.importItems(in, itemFile);
                 }
             }
             table.requireComplete();
@@ -177,10 +178,10 @@ public final class ImportCommand implements Subcommand {
         ImportedLine.Target target =
                 new ImportedLine.Target(
                         client.client(),
-                        strong.space(),
+                        strong.keySpace(),
                         bucket,
-                        consistency.headers(replies),
-                        consistency.headers(acknowledgements));
+                        consistency.headers(readQuorum),
+                        consistency.headers(writeQuorum));
         try (InputStream in = open()) {
             int status = importFrom(in, target);
             if (status == 0 && progress.get() == 0) {
@@ -192,18 +193,19 @@ public final class ImportCommand implements Subcommand {
 
     /** Stores all lines, and returns the exit status. */
     public int importFrom(InputStream in, ImportedLine.Target target) throws IOException {
-        BatchImport batches = new BatchImport(target, new Tally());
+        BatchImport batches = new BatchImport(target, new OutcomeCounter());
         try (LineWriters writers =
-                new LineWriters((group, written) -> store(target, batches, group, written))) {
+                new LineWriters(
+                        (group, writeContexts) -> store(target, batches, group, writeContexts))) {
             storeAll(in, writers);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         if (Thread.interrupted()) {
             // The writers drop the lines that they have not begun.
-            failed(Long.MAX_VALUE, interrupted());
+            recordFailure(Long.MAX_VALUE, interrupted());
         }
-        Failed failed = failure.get();
+        LineFailure failed = failure.get();
         System.err.println(summary());
         if (failed != null) {
             throw failed.cause();
@@ -214,98 +216,102 @@ public final class ImportCommand implements Subcommand {
     /** Lines are read in order, so that of several bad ones the first is named. */
     private void storeAll(InputStream in, LineWriters writers)
             throws IOException, InterruptedException {
-        long place = 0;
+        long recordIndex = 0;
         try {
             RecordReader records = RecordReader.of(new LookaheadReader(in), keyField);
             while (failure.get() == null) {
-                place++;
-                RecordReader.Found found = next(records, place);
-                if (found == null) {
+                recordIndex++;
+                RecordReader.InputRecord record = next(records, recordIndex);
+                if (record == null) {
                     return;
                 }
-                store(found, place, writers);
+                store(record, recordIndex, writers);
             }
         } catch (ProblemException e) {
-            failed(place, e);
+            recordFailure(recordIndex, e);
         } catch (CharConversionException e) {
             ProblemException problem = new ProblemException("bad-line: " + e.getMessage());
             problem.initCause(e);
-            failed(place, problem);
+            recordFailure(recordIndex, problem);
         }
     }
 
     /** The next record that can be made out, or null behind the last one. */
-    private RecordReader.@Nullable Found next(RecordReader records, long place) throws IOException {
+    private RecordReader.@Nullable InputRecord next(RecordReader records, long recordIndex)
+            throws IOException {
         while (true) {
             try {
                 return records.next();
             } catch (ProblemException e) {
-                if (!mayContinue) {
+                if (!skipsRejectedLines) {
                     throw e;
                 }
-                rejected(place, e, "; skipped to the end of line " + records.passOver());
+                onRejectedLine(
+                        recordIndex,
+                        e,
+                        "; skipped to the end of line " + records.skipInvalidRecord());
             }
         }
     }
 
-    private void store(RecordReader.Found found, long place, LineWriters writers)
+    private void store(RecordReader.InputRecord record, long recordIndex, LineWriters writers)
             throws InterruptedException {
         try {
-            ImportedLine line = ImportedLine.read(found.json(), found.line(), keyField);
-            writers.add(new LineWriters.Pending(line, place));
+            ImportedLine line = ImportedLine.read(record.json(), record.line(), keyField);
+            writers.add(new LineWriters.PendingLine(line, recordIndex));
         } catch (ProblemException e) {
-            rejected(place, e, "");
+            onRejectedLine(recordIndex, e, "");
         }
     }
 
-    private void rejected(long place, ProblemException problem, String besides) {
-        if (mayContinue && problem.isRejection() && !problem.isAccessDenied()) {
+    private void onRejectedLine(long recordIndex, ProblemException problem, String suffix) {
+        if (skipsRejectedLines && problem.isNonRetryable() && !problem.isAccessDenied()) {
             rejected.incrementAndGet();
-            System.err.println("refused " + problem.getMessage() + besides);
+            System.err.println("refused " + problem.getMessage() + suffix);
         } else {
-            failed(place, problem);
+            recordFailure(recordIndex, problem);
         }
     }
 
-    private void failed(long place, RuntimeException cause) {
-        failure.accumulateAndGet(new Failed(place, cause), Failed::first);
+    private void recordFailure(long recordIndex, RuntimeException cause) {
+        failure.accumulateAndGet(new LineFailure(recordIndex, cause), LineFailure::first);
     }
 
     /** Lines before one that failed go on, so that the first that fails is the one named. */
-    private boolean isWanted(long place) {
-        Failed failed = failure.get();
-        return failed == null || place < failed.place();
+    private boolean shouldStore(long recordIndex) {
+        LineFailure failed = failure.get();
+        return failed == null || recordIndex < failed.recordIndex();
     }
 
     private void store(
             ImportedLine.Target target,
             BatchImport batches,
-            List<LineWriters.Pending> group,
-            Map<String, String> written) {
-        Tally tally = new Tally();
-        List<LineWriters.Pending> left =
-                group.stream().filter(pending -> isWanted(pending.place())).toList();
+            List<LineWriters.PendingLine> group,
+            Map<String, String> writeContexts) {
+        OutcomeCounter outcomes = new OutcomeCounter();
+        List<LineWriters.PendingLine> remaining =
+                group.stream().filter(pending -> shouldStore(pending.recordIndex())).toList();
         try {
-            left = batches.store(left, written);
+            remaining = batches.store(remaining, writeContexts);
         } catch (RuntimeException e) {
-            tally.failed(left.getFirst(), e);
+            outcomes.onFailure(remaining.getFirst(), e);
         }
-        for (LineWriters.Pending pending : left) {
+        for (LineWriters.PendingLine pending : remaining) {
             try {
-                if (isWanted(pending.place())) {
-                    tally.done(pending, pending.line().store(target, written));
+                if (shouldStore(pending.recordIndex())) {
+                    outcomes.onDone(pending, pending.line().store(target, writeContexts));
                 }
             } catch (RuntimeException e) {
-                tally.failed(pending, e);
+                outcomes.onFailure(pending, e);
             }
         }
     }
 
     /** Counts the outcome of each line. */
-    private final class Tally implements BatchImport.Progress {
+    private final class OutcomeCounter implements BatchImport.OutcomeListener {
 
         @Override
-        public void done(LineWriters.Pending pending, boolean wasWritten) {
+        public void onDone(LineWriters.PendingLine pending, boolean wasWritten) {
             (pending.line().hasExpired() ? expired : wasWritten ? stored : unchanged)
                     .incrementAndGet();
             long done = progress.incrementAndGet();
@@ -315,18 +321,19 @@ public final class ImportCommand implements Subcommand {
         }
 
         @Override
-        public void failed(LineWriters.Pending pending, RuntimeException cause) {
-            long number = pending.line().number();
+        public void onFailure(LineWriters.PendingLine pending, RuntimeException cause) {
+            long number = pending.line().lineNumber();
             switch (cause) {
-                case ProblemException e -> rejected(pending.place(), e.in(number), "");
+                case ProblemException e ->
+                        onRejectedLine(pending.recordIndex(), e.atLine(number), "");
                 case UnreachableException e ->
-                        ImportCommand.this.failed(
-                                pending.place(),
+                        ImportCommand.this.recordFailure(
+                                pending.recordIndex(),
                                 Thread.currentThread().isInterrupted()
                                         ? interrupted()
                                         : new UnreachableException(
                                                 e.getMessage() + " (line " + number + ")", e));
-                default -> ImportCommand.this.failed(pending.place(), cause);
+                default -> ImportCommand.this.recordFailure(pending.recordIndex(), cause);
             }
         }
     }

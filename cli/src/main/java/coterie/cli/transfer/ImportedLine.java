@@ -6,8 +6,8 @@ import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
-import coterie.cli.records.ObjectLine;
-import coterie.cli.records.StrongLine;
+import coterie.cli.records.ExportLine;
+import coterie.cli.records.StrongKeyExport;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * One parsed record of an import file, which can store itself in a bucket.
  *
- * @param number its line number, from 1, for messages
- * @param wanted the siblings that the key should have
+ * @param lineNumber its line number, from 1, for messages
+ * @param siblings the siblings that the key should have
  */
 @SuppressWarnings("ArrayRecordComponent")
 public // compared by nobody
-record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
+record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings) {
 
     private static final int MAX_MERGE_ATTEMPTS = 12;
     private static final long FIRST_MERGE_PAUSE_NANOS = 5_000_000;
@@ -67,14 +67,14 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
          */
         ApiClient.ApiResponse read(String path, @Nullable String context) {
             Map<String, String> headers = new LinkedHashMap<>(readHeaders);
-            headers.put("Accept", ApiClient.OBJECT_DOCUMENT);
-            ClientOptions.Consistency.put(headers, "Coterie-Context", context);
-            return client.request("GET", path, headers, null).successfulOrAbsent();
+            headers.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
+            ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Context", context);
+            return client.request("GET", path, headers, null).requireSuccessOrNotFound();
         }
 
         /** Deletes what the context covers, and returns the context of the delete. */
         @Nullable String delete(String path, @Nullable String context) {
-            return write(path, new ObjectLine.Restored("", null, "", ""), context);
+            return write(path, new ExportLine.ImportValue("", null, "", ""), context);
         }
 
         boolean lastWriteWins() {
@@ -86,12 +86,12 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         }
 
         private String property(String name) {
-            JsonNode known = properties.get();
-            if (known == null) {
-                known = client.properties(bucket);
-                properties.set(known);
+            JsonNode cached = properties.get();
+            if (cached == null) {
+                cached = client.bucketProperties(bucket);
+                properties.set(cached);
             }
-            return known.path(name).asText();
+            return cached.path(name).asText();
         }
 
         /**
@@ -99,9 +99,10 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
          *
          * @param context that the write covers, or null
          */
-        @Nullable String write(String path, ObjectLine.Restored value, @Nullable String context) {
+        @Nullable String write(
+                String path, ExportLine.ImportValue value, @Nullable String context) {
             Map<String, String> headers = new LinkedHashMap<>(writeHeaders);
-            ClientOptions.Consistency.put(headers, "Coterie-Context", context);
+            ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Context", context);
             byte[] content = value.bytes();
             if (content != null) {
                 headers.put("Content-Type", value.contentType());
@@ -112,9 +113,9 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             }
             ApiClient.ApiResponse response =
                     client.request(content == null ? "DELETE" : "PUT", path, headers, content)
-                            .successful();
+                            .requireSuccess();
             if (content != null && value.expires() && response.expires() == null) {
-                throw ExpiryOptions.ignored();
+                throw ExpiryOptions.expiryIgnoredError();
             }
             return response.context();
         }
@@ -127,9 +128,9 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
      *     documents
      * @throws ProblemException naming the line, where it is neither
      */
-    static ImportedLine read(byte[] bytes, long number, @Nullable String keyField) {
-        Reading line = new Reading(bytes, number);
-        return keyField == null ? line.document() : line.plain(keyField);
+    static ImportedLine read(byte[] bytes, long lineNumber, @Nullable String keyField) {
+        LineParser parser = new LineParser(bytes, lineNumber);
+        return keyField == null ? parser.parseDocument() : parser.parsePlainObject(keyField);
     }
 
     int keyHash() {
@@ -139,7 +140,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
     /** How much its values take. */
     long sizeBytes() {
         long size = 0;
-        for (ObjectLine.Restored value : wanted) {
+        for (ExportLine.ImportValue value : siblings) {
             byte[] bytes = value.bytes();
             size += bytes == null ? 0 : bytes.length;
         }
@@ -150,46 +151,46 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
      * Stores the line's values, unless they are what is there already. Returns whether anything was
      * written.
      *
-     * @param written the contexts of what was written before, by path
+     * @param writeContexts the contexts of what was written before, by path
      */
-    boolean store(Target target, Map<String, String> written) {
+    boolean store(Target target, Map<String, String> writeContexts) {
         String path = target.space().path(target.bucket(), key);
-        target.client().requireIntactPath(target.bucket(), key);
+        target.client().requireProxyPreservesKeyPath(target.bucket(), key);
         if (target.space() == KeySpacePath.STRONG) {
             return storeStrong(target, path);
         }
-        ApiClient.ApiResponse held = target.read(path, written.get(path));
-        List<ObjectLine.Restored> fitting = fittingFor(target);
-        if (isIn(target, held.status(), held.body(), fitting)) {
+        ApiClient.ApiResponse current = target.read(path, writeContexts.get(path));
+        List<ExportLine.ImportValue> values = valuesFor(target);
+        if (isAlreadyStored(target, current.status(), current.body(), values)) {
             return false;
         }
-        String covered = held.context();
-        List<ObjectLine.Restored> present =
-                held.status() == 404 ? List.of() : valuesOf(held.body());
-        if (hasMap() && wanted.size() > 1) {
+        String replacedContext = current.context();
+        List<ExportLine.ImportValue> existing =
+                current.status() == 404 ? List.of() : valuesOf(current.body());
+        if (hasMap() && siblings.size() > 1) {
             throw new ProblemException(
                     "bad-line: a map cannot be imported beside other siblings; keep only one of them");
         }
-        boolean holdsMap = present.stream().anyMatch(MapImport::isMap);
-        if (holdsMap && present.size() > 1) {
+        boolean isStoredValueMap = existing.stream().anyMatch(MapImport::isMap);
+        if (isStoredValueMap && existing.size() > 1) {
             throw new ProblemException(
                     "conflict: the key holds a map beside other siblings; delete it before the import");
         }
-        if (present.isEmpty() || hasMap() == holdsMap) {
-            replace(target, path, present, fitting, covered, written);
+        if (existing.isEmpty() || hasMap() == isStoredValueMap) {
+            replace(target, path, existing, values, replacedContext, writeContexts);
             if (!hasMap()) {
-                mergeDuplicates(target, written);
+                mergeDuplicates(target, writeContexts);
             }
             return true;
         }
         // A key changes its type only through a delete, which a rejected line must not leave
         // behind.
-        String deleted = target.delete(path, covered);
+        String deleteContext = target.delete(path, replacedContext);
         try {
-            replace(target, path, List.of(), fitting, deleted, written);
-        } catch (ProblemException rejected) {
-            replace(target, path, List.of(), present, deleted, written);
-            throw rejected;
+            replace(target, path, List.of(), values, deleteContext, writeContexts);
+        } catch (ProblemException rejection) {
+            replace(target, path, List.of(), existing, deleteContext, writeContexts);
+            throw rejection;
         }
         return true;
     }
@@ -198,7 +199,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
      * Overlapping imports write equal siblings. Both may notice that, so the pauses are random. A
      * key with any other value is left alone.
      */
-    void mergeDuplicates(Target target, Map<String, String> written) {
+    void mergeDuplicates(Target target, Map<String, String> writeContexts) {
         String path = target.space().path(target.bucket(), key);
         for (int attempt = 0; attempt < MAX_MERGE_ATTEMPTS; attempt++) {
             if (!hasDuplicates(target.read(path, null))) {
@@ -206,74 +207,76 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             }
             LockSupport.parkNanos(
                     ThreadLocalRandom.current().nextLong(FIRST_MERGE_PAUSE_NANOS << attempt));
-            ApiClient.ApiResponse held = target.read(path, null);
-            if (!hasDuplicates(held)) {
+            ApiClient.ApiResponse current = target.read(path, null);
+            if (!hasDuplicates(current)) {
                 return;
             }
-            replace(target, path, List.of(), wanted, held.context(), written);
+            replace(target, path, List.of(), siblings, current.context(), writeContexts);
         }
         throw new ProblemException(
                 "conflict: another client keeps writing the same value to the key");
     }
 
-    private boolean hasDuplicates(ApiClient.ApiResponse held) {
-        List<ObjectLine.Restored> present =
-                held.status() == 404 ? List.of() : valuesOf(held.body());
-        return present.size() > wanted.size()
-                && present.stream()
-                        .allMatch(one ->
-                                wanted.stream().anyMatch(value -> one.sameAs(value, () -> false)));
+    private boolean hasDuplicates(ApiClient.ApiResponse current) {
+        List<ExportLine.ImportValue> existing =
+                current.status() == 404 ? List.of() : valuesOf(current.body());
+        return existing.size() > siblings.size()
+                && existing.stream()
+                        .allMatch(stored ->
+                                siblings.stream()
+                                        .anyMatch(value ->
+                                                stored.isUnchangedByWriting(value, () -> false)));
     }
 
     private static void replace(
             Target target,
             String path,
-            List<ObjectLine.Restored> present,
-            List<ObjectLine.Restored> fitting,
-            @Nullable String seen,
-            Map<String, String> written) {
-        if (fitting.size() == 1 && MapImport.isMap(fitting.getFirst())) {
-            new MapImport(fitting.getFirst()).store(target, path, present, seen);
+            List<ExportLine.ImportValue> existing,
+            List<ExportLine.ImportValue> values,
+            @Nullable String readContext,
+            Map<String, String> writeContexts) {
+        if (values.size() == 1 && MapImport.isMap(values.getFirst())) {
+            new MapImport(values.getFirst()).store(target, path, existing, readContext);
             return;
         }
-        String covered = seen;
-        boolean hasDelete = fitting.stream().anyMatch(value -> value.bytes() == null);
-        if (covered == null && hasDelete) {
+        String replacedContext = readContext;
+        boolean hasDelete = values.stream().anyMatch(value -> value.bytes() == null);
+        if (replacedContext == null && hasDelete) {
             // A delete without a context would take the values beside it along, so one of them is
             // written first, and covered by all of them.
-            covered = target.write(path, firstLive(fitting), null);
+            replacedContext = target.write(path, firstLive(values), null);
         }
-        for (ObjectLine.Restored value : fitting) {
+        for (ExportLine.ImportValue value : values) {
             // The same context for each: they cover what was there, and not each other.
-            String context = target.write(path, value, covered);
+            String context = target.write(path, value, replacedContext);
             if (context != null) {
-                written.put(path, context);
+                writeContexts.put(path, context);
             }
         }
     }
 
     /** Whether its values have expired by this machine's clock, so that it leaves none. */
     boolean hasExpired() {
-        return wanted.stream().anyMatch(ObjectLine.Restored::hasExpired)
-                && wanted.stream().allMatch(value -> value.bytes() == null || value.hasExpired());
+        return siblings.stream().anyMatch(ExportLine.ImportValue::hasExpired)
+                && siblings.stream().allMatch(value -> value.bytes() == null || value.hasExpired());
     }
 
     boolean hasMap() {
-        return wanted.stream().anyMatch(MapImport::isMap);
+        return siblings.stream().anyMatch(MapImport::isMap);
     }
 
     /** A strong key has one value and no context: a write replaces what is there. */
     private boolean storeStrong(Target target, String path) {
-        if (wanted.size() != 1) {
+        if (siblings.size() != 1) {
             throw new ProblemException(
-                    "bad-line: there are " + wanted.size() + " values, but a strong key has one");
+                    "bad-line: there are " + siblings.size() + " values, but a strong key has one");
         }
-        ObjectLine.Restored value = wanted.getFirst();
-        ApiClient.ApiResponse held =
+        ExportLine.ImportValue value = siblings.getFirst();
+        ApiClient.ApiResponse current =
                 target.client()
                         .request("GET", path, target.readHeaders(), null)
-                        .successfulOrAbsent();
-        if (StrongLine.value(held).sameAs(value, target::hasTtl)) {
+                        .requireSuccessOrNotFound();
+        if (StrongKeyExport.toImportValue(current).isUnchangedByWriting(value, target::hasTtl)) {
             return false;
         }
         target.write(path, value, null);
@@ -283,7 +286,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
     /**
      * Only a key that holds nothing has no context, and of deletes alone nothing is stored there.
      */
-    private static ObjectLine.Restored firstLive(List<ObjectLine.Restored> values) {
+    private static ExportLine.ImportValue firstLive(List<ExportLine.ImportValue> values) {
         return values.stream().filter(value -> value.bytes() != null).findFirst().orElseThrow();
     }
 
@@ -291,43 +294,45 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
      * All values, or where the last write wins the one that the bucket would show of them: each
      * write would replace the one before, and the line be taken for missing ever after.
      */
-    private List<ObjectLine.Restored> fittingFor(Target target) {
-        if (wanted.size() < 2 || !target.lastWriteWins()) {
-            return wanted;
+    private List<ExportLine.ImportValue> valuesFor(Target target) {
+        if (siblings.size() < 2 || !target.lastWriteWins()) {
+            return siblings;
         }
-        ObjectLine.Restored last = wanted.getFirst();
-        for (ObjectLine.Restored value : wanted) {
+        ExportLine.ImportValue latest = siblings.getFirst();
+        for (ExportLine.ImportValue value : siblings) {
             // A document sorts its siblings by dot, so of equal times the later place wins.
-            last = value.writtenAt().compareTo(last.writtenAt()) >= 0 ? value : last;
+            latest = value.writtenAt().compareTo(latest.writtenAt()) >= 0 ? value : latest;
         }
-        return List.of(last);
+        return List.of(latest);
     }
 
     /** Whether a read with this status and object document has found exactly these values. */
-    static boolean isIn(Target target, int status, byte[] held, List<ObjectLine.Restored> wanted) {
+    static boolean isAlreadyStored(
+            Target target, int status, byte[] body, List<ExportLine.ImportValue> siblings) {
         if (status == 404) {
-            return wanted.stream().allMatch(value -> value.bytes() == null);
+            return siblings.stream().allMatch(value -> value.bytes() == null);
         }
-        List<ObjectLine.Restored> left = new ArrayList<>(valuesOf(held));
-        if (left.size() != wanted.size()) {
+        List<ExportLine.ImportValue> unmatched = new ArrayList<>(valuesOf(body));
+        if (unmatched.size() != siblings.size()) {
             return false;
         }
-        for (ObjectLine.Restored value : wanted) {
-            int at = 0;
-            while (at < left.size() && !left.get(at).sameAs(value, target::hasTtl)) {
-                at++;
+        for (ExportLine.ImportValue value : siblings) {
+            int index = 0;
+            while (index < unmatched.size()
+                    && !unmatched.get(index).isUnchangedByWriting(value, target::hasTtl)) {
+                index++;
             }
-            if (at == left.size()) {
+            if (index == unmatched.size()) {
                 return false;
             }
-            left.remove(at);
+            unmatched.remove(index);
         }
         return true;
     }
 
-    private static List<ObjectLine.Restored> valuesOf(byte[] held) {
+    private static List<ExportLine.ImportValue> valuesOf(byte[] body) {
         try {
-            ObjectLine.Document document = ObjectLine.read(held, true);
+            ExportLine.Document document = ExportLine.read(body, true);
             return document == null ? List.of() : document.siblings();
         } catch (IOException e) {
             throw ProblemException.badResponse("the response is not an object document", e);
@@ -336,61 +341,63 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
 
     /** A line that is being parsed. */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    private record Reading(byte[] bytes, long number) {
+    private record LineParser(byte[] bytes, long lineNumber) {
 
-        ImportedLine plain(String keyField) {
+        ImportedLine parsePlainObject(String keyField) {
             String key;
             try {
-                key = ObjectLine.field(bytes, keyField);
+                key = ExportLine.field(bytes, keyField);
             } catch (IOException e) {
-                throw bad("is not JSON", e);
+                throw badLine("is not JSON", e);
             }
             if (key == null || key.isEmpty()) {
-                throw bad("has no field '" + keyField + "' with a string or a number", null);
+                throw badLine("has no field '" + keyField + "' with a string or a number", null);
             }
             return new ImportedLine(
-                    number,
+                    lineNumber,
                     bytesOf(key),
                     List.of(
-                            new ObjectLine.Restored(
-                                    "application/json", ObjectLine.withoutLayout(bytes), "", "")));
+                            new ExportLine.ImportValue(
+                                    "application/json", ExportLine.minify(bytes), "", "")));
         }
 
         private byte[] bytesOf(String key) {
             try {
-                return EmbeddedValue.encoded(key, StandardCharsets.UTF_8);
+                return EmbeddedValue.encodeText(key, StandardCharsets.UTF_8);
             } catch (CharacterCodingException e) {
-                throw bad("has an unpaired surrogate in its key", e);
+                throw badLine("has an unpaired surrogate in its key", e);
             }
         }
 
-        ImportedLine document() {
-            ObjectLine.Document document;
+        ImportedLine parseDocument() {
+            ExportLine.Document document;
             try {
-                document = ObjectLine.read(bytes, false);
+                document = ExportLine.read(bytes, false);
             } catch (IOException e) {
-                throw bad(String.valueOf(e.getMessage()), e);
+                throw badLine(String.valueOf(e.getMessage()), e);
             }
             if (document == null) {
-                throw bad("is not an object document; for other objects use --key-field", null);
+                throw badLine("is not an object document; for other objects use --key-field", null);
             }
             String key = document.key();
             if (key == null) {
-                throw bad("has no key", null);
+                throw badLine("has no key", null);
             }
             if (document.siblings().isEmpty()) {
-                throw bad("has an empty list of siblings", null);
+                throw badLine("has an empty list of siblings", null);
             }
             bytesOf(key);
             try {
-                return new ImportedLine(number, PercentEncoding.decode(key), document.siblings());
+                return new ImportedLine(
+                        lineNumber, PercentEncoding.decode(key), document.siblings());
             } catch (IllegalArgumentException e) {
-                throw bad(String.valueOf(e.getMessage()), e);
+                throw badLine(String.valueOf(e.getMessage()), e);
             }
         }
 
-        private ProblemException bad(String why, @Nullable Exception cause) {
-            ProblemException problem = new ProblemException("bad-line: line " + number + " " + why);
+        private ProblemException badLine(String reason, @Nullable Exception cause) {
+            ProblemException problem =
+                    new ProblemException("bad-line: line " + lineNumber + " " + reason);
             if (cause != null) {
                 problem.initCause(cause);
             }

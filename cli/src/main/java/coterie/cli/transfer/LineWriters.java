@@ -30,16 +30,16 @@ final class LineWriters implements AutoCloseable {
     private static final int MAX_GROUP_BYTES = 256 * 1024;
 
     /** Lines that have been read and not been stored. */
-    private static final int MAX_LINES = 2 * WRITERS * MAX_GROUP_LINES;
+    private static final int MAX_PENDING_LINES = 2 * WRITERS * MAX_GROUP_LINES;
 
     /**
      * The part of the memory that they may take together: each is there several times, as a line,
      * as a value, and as what the cluster holds.
      */
-    private static final int PART_OF_MEMORY = 8;
+    private static final int HEAP_DIVISOR = 8;
 
     /** With more in flight, a large heap would overload the nodes. */
-    private static final int MAX_BYTES = 32 << 20;
+    private static final int MAX_PENDING_BYTES = 32 << 20;
 
     /**
      * The keys whose last context a writer remembers. By the time that so many others have been
@@ -50,37 +50,40 @@ final class LineWriters implements AutoCloseable {
     /**
      * A line that waits for its writer.
      *
-     * @param place among the records of the file
+     * @param recordIndex among the records of the file
      */
-    record Pending(ImportedLine line, long place) {}
+    record PendingLine(ImportedLine line, long recordIndex) {}
 
     /**
-     * @param written the contexts of what it has written last, by path
+     * @param writeContexts the contexts of what it has written last, by path
      */
     private record Writer(
-            ExecutorService thread, Queue<Pending> waiting, Map<String, String> written) {}
+            ExecutorService thread,
+            Queue<PendingLine> waiting,
+            Map<String, String> writeContexts) {}
 
-    private final long lineBytes =
-            Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MAX_BYTES) / MAX_LINES;
-    private final Semaphore room = new Semaphore(MAX_LINES);
+    private final long bytesPerPermit =
+            Math.min(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR, MAX_PENDING_BYTES)
+                    / MAX_PENDING_LINES;
+    private final Semaphore capacity = new Semaphore(MAX_PENDING_LINES);
     private final List<Writer> writers =
             Stream.generate(() ->
                             new Writer(
                                     Executors.newSingleThreadExecutor(),
                                     new ConcurrentLinkedQueue<>(),
-                                    contexts()))
+                                    newContextCache()))
                     .limit(WRITERS)
                     .toList();
-    private final BiConsumer<List<Pending>, Map<String, String>> store;
+    private final BiConsumer<List<PendingLine>, Map<String, String>> store;
 
     /**
      * @param store stores lines of different keys; it is handed the contexts of earlier writes
      */
-    LineWriters(BiConsumer<List<Pending>, Map<String, String>> store) {
+    LineWriters(BiConsumer<List<PendingLine>, Map<String, String>> store) {
         this.store = store;
     }
 
-    private static Map<String, String> contexts() {
+    private static Map<String, String> newContextCache() {
         return new LinkedHashMap<>() {
             private static final long serialVersionUID = 1L;
 
@@ -95,27 +98,29 @@ final class LineWriters implements AutoCloseable {
      * Has the line stored as soon as there is room for it. A long one counts as several; one that
      * takes all the room is stored when this returns, so that no other is read beside it.
      */
-    void add(Pending pending) throws InterruptedException {
-        int places = places(pending);
-        room.acquire(places);
+    void add(PendingLine pending) throws InterruptedException {
+        int permits = permitsFor(pending);
+        capacity.acquire(permits);
         Writer writer = writers.get(Math.floorMod(pending.line().keyHash(), WRITERS));
         writer.waiting().add(pending);
         writer.thread().execute(() -> storeGroup(writer));
-        if (places == MAX_LINES) {
-            room.acquire(places);
-            room.release(places);
+        if (permits == MAX_PENDING_LINES) {
+            capacity.acquire(permits);
+            capacity.release(permits);
         }
     }
 
-    private int places(Pending pending) {
-        return Math.clamp(1 + pending.line().sizeBytes() / lineBytes, 1, MAX_LINES);
+    private int permitsFor(PendingLine pending) {
+        return Math.clamp(1 + pending.line().sizeBytes() / bytesPerPermit, 1, MAX_PENDING_LINES);
     }
 
     private void storeGroup(Writer writer) {
-        List<Pending> group = new ArrayList<>();
+        List<PendingLine> group = new ArrayList<>();
         Set<ByteBuffer> keys = new HashSet<>();
         long bytes = 0;
-        for (Pending next = writer.waiting().peek(); next != null; next = writer.waiting().peek()) {
+        for (PendingLine next = writer.waiting().peek();
+                next != null;
+                next = writer.waiting().peek()) {
             bytes += next.line().sizeBytes();
             boolean fits =
                     group.isEmpty() || (group.size() < MAX_GROUP_LINES && bytes <= MAX_GROUP_BYTES);
@@ -125,9 +130,9 @@ final class LineWriters implements AutoCloseable {
             group.add(writer.waiting().remove());
         }
         try {
-            store.accept(group, writer.written());
+            store.accept(group, writer.writeContexts());
         } finally {
-            room.release(group.stream().mapToInt(this::places).sum());
+            capacity.release(group.stream().mapToInt(this::permitsFor).sum());
         }
     }
 

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.options.ClientOptions;
-import coterie.cli.records.ObjectLine;
+import coterie.cli.records.ExportLine;
 import coterie.http.edge.Json;
 import coterie.http.keys.EmbeddedValue;
 import coterie.http.keys.MapDocument;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Replaces the value of a key with an exported map. */
 public final class MapImport {
 
-    private static final Map<String, String> MEMBERS =
+    private static final Map<String, String> OPERATION_BY_SECTION =
             Map.of(
                     "counters",
                     "increment",
@@ -49,28 +49,30 @@ public final class MapImport {
     private final byte[] json;
 
     /** Maps do not expire, so an expiring value of their content type is a plain copy of one. */
-    static boolean isMap(ObjectLine.Restored value) {
+    static boolean isMap(ExportLine.ImportValue value) {
         return value.contentType().equals(MapDocument.CONTENT_TYPE) && !value.expires();
     }
 
     /**
      * @throws ProblemException if the value is not a valid map
      */
-    public MapImport(ObjectLine.Restored map) {
+    public MapImport(ExportLine.ImportValue map) {
         json = Objects.requireNonNullElse(map.bytes(), new byte[0]);
-        try (JsonParser parser = ObjectLine.FACTORY.createParser(json)) {
+        try (JsonParser parser = ExportLine.FACTORY.createParser(json)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException("it is not a JSON object");
             }
             while (parser.nextToken() == JsonToken.FIELD_NAME) {
-                String member = parser.currentName();
-                if (!MEMBERS.containsKey(member)) {
-                    throw new IOException("it has the unknown member '" + member + "'");
+                String section = parser.currentName();
+                if (!OPERATION_BY_SECTION.containsKey(section)) {
+                    throw new IOException("it has the unknown member '" + section + "'");
                 }
                 parser.nextToken();
-                byte[] group = EmbeddedValue.json(parser, json, false);
-                update.put(MEMBERS.get(member), new RawValue(new String(group, UTF_8)));
-                readFields(member, group);
+                byte[] sectionJson = EmbeddedValue.readJson(parser, json, false);
+                update.put(
+                        OPERATION_BY_SECTION.get(section),
+                        new RawValue(new String(sectionJson, UTF_8)));
+                readFields(section, sectionJson);
             }
         } catch (IOException e) {
             throw new ProblemException(
@@ -79,9 +81,9 @@ public final class MapImport {
         }
     }
 
-    private void readFields(String member, byte[] group) throws IOException {
-        try (JsonParser parser = ObjectLine.FACTORY.createParser(group)) {
-            if (parser.nextToken() != JsonToken.START_OBJECT && member.equals("counters")) {
+    private void readFields(String section, byte[] sectionJson) throws IOException {
+        try (JsonParser parser = ExportLine.FACTORY.createParser(sectionJson)) {
+            if (parser.nextToken() != JsonToken.START_OBJECT && section.equals("counters")) {
                 throw new IOException("its counters are not a JSON object");
             }
             for (JsonToken token = parser.nextToken();
@@ -91,7 +93,7 @@ public final class MapImport {
                 fields.add(field);
                 if (token == JsonToken.FIELD_NAME) {
                     JsonToken value = parser.nextToken();
-                    if (member.equals("counters")) {
+                    if (section.equals("counters")) {
                         if (value != JsonToken.VALUE_NUMBER_INT
                                 || parser.getBigIntegerValue().bitLength() > MAX_COUNTER_BITS) {
                             throw new IOException(
@@ -113,23 +115,24 @@ public final class MapImport {
      * Clears the old fields in the same update. After a separate delete, a replica that had missed
      * it would continue its old totals.
      *
-     * @param held the key's present map, if it has one
+     * @param existing the key's present map, if it has one
      * @param context that of the read which found them
      */
     public void store(
             ImportedLine.Target target,
             String path,
-            List<ObjectLine.Restored> held,
+            List<ExportLine.ImportValue> existing,
             @Nullable String context) {
         // Another import may have created the counters since the read.
         Set<String> cleared = new LinkedHashSet<>(counters.keySet());
-        held.forEach(map -> cleared.addAll(new MapImport(map).fields));
+        existing.forEach(map -> cleared.addAll(new MapImport(map).fields));
         update.put("clear", cleared);
         for (int step = 0; step == 0 || !counters.isEmpty(); step++) {
-            update.put("increment", takeAmounts());
+            update.put("increment", takeNextIncrements());
             Map<String, String> headers = new LinkedHashMap<>(target.writeHeaders());
-            ClientOptions.Consistency.put(headers, "Coterie-Context", context);
-            headers.put(REQUEST_ID, requestId(step, step == 0 && !held.isEmpty() ? context : null));
+            ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Context", context);
+            headers.put(
+                    REQUEST_ID, requestId(step, step == 0 && !existing.isEmpty() ? context : null));
             send(target.client(), path, headers);
             update.clear();
         }
@@ -139,11 +142,11 @@ public final class MapImport {
      * Imports that replace the same state with the same map share an id, so their increments count
      * once. It is short, because each counter stores it.
      *
-     * @param replaced the context of the map that this step clears, or null
+     * @param replacedContext the context of the map that this step clears, or null
      */
-    private String requestId(int step, @Nullable String replaced) {
+    private String requestId(int step, @Nullable String replacedContext) {
         return Long.toUnsignedString(
-                RequestId.hash(step + " " + replaced, json).getLong(), Character.MAX_RADIX);
+                RequestId.hash(step + " " + replacedContext, json).getLong(), Character.MAX_RADIX);
     }
 
     private void send(ApiClient api, String path, Map<String, String> headers) {
@@ -161,10 +164,10 @@ public final class MapImport {
             headers.remove(REQUEST_ID);
             response = api.request("POST", target, headers, body);
         }
-        response.successful();
+        response.requireSuccess();
     }
 
-    private Map<String, Long> takeAmounts() {
+    private Map<String, Long> takeNextIncrements() {
         Map<String, Long> amounts = new LinkedHashMap<>();
         counters.replaceAll((field, total) -> {
             long amount =

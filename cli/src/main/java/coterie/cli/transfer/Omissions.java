@@ -30,11 +30,11 @@ final class Omissions {
         CORRUPT_KEY(true, "keys that are left out because all their copies are corrupt"),
         INCOMPLETE_BUCKET(true, "buckets that lack keys because all their replicas are missing");
 
-        private final boolean isLoss;
+        private final boolean isDataLoss;
         private final String text;
 
-        Kind(boolean isLoss, String text) {
-            this.isLoss = isLoss;
+        Kind(boolean isDataLoss, String text) {
+            this.isDataLoss = isDataLoss;
             this.text = text;
         }
 
@@ -43,7 +43,7 @@ final class Omissions {
         }
     }
 
-    private static final int EXAMPLES = 3;
+    private static final int MAX_PRINTED_NAMES = 3;
 
     private final Path file;
     private final Set<String> unsaved = new LinkedHashSet<>();
@@ -52,8 +52,8 @@ final class Omissions {
         file = directory.resolve("omitted.txt");
     }
 
-    void add(Kind kind, Object what) {
-        unsaved.add(kind.prefix() + what);
+    void add(Kind kind, Object item) {
+        unsaved.add(kind.prefix() + item);
     }
 
     /** Must precede the saving of progress. */
@@ -80,13 +80,13 @@ final class Omissions {
                             .distinct()
                             .toList();
             if (!names.isEmpty()) {
-                hasLoss |= kind.isLoss;
+                hasLoss |= kind.isDataLoss;
                 System.err.println(
                         "coterie: warning: %s: %s (%s)"
                                 .formatted(
                                         kind.text,
                                         names.size(),
-                                        names.size() > EXAMPLES
+                                        names.size() > MAX_PRINTED_NAMES
                                                 ? "see " + file
                                                 : String.join(", ", names)));
             }

@@ -64,7 +64,7 @@ public final class RestoreCommand implements Subcommand {
     private Path data = Path.of("");
 
     @Option(names = "--whole-cluster", description = "restore all nodes as a cluster with a new id")
-    private boolean isWhole;
+    private boolean isWholeCluster;
 
     @Option(
             names = "--id",
@@ -74,25 +74,27 @@ public final class RestoreCommand implements Subcommand {
 
     @Override
     public Integer call() throws IOException {
-        if (isWhole != (id != null) || (!isWhole && files.size() > 1)) {
+        if (isWholeCluster != (id != null) || (!isWholeCluster && files.size() > 1)) {
             throw new ParameterException(
                     command.commandLine(),
                     "give one FILE, or --whole-cluster and --id with the files of all nodes");
         }
-        StandardStream.requireOneReader(command.commandLine());
-        StandardStream.requireDirectory(command.commandLine(), data);
+        StandardStream.requireAtMostOneStdinArgument(command.commandLine());
+        StandardStream.rejectDashAsDirectory(command.commandLine(), data);
         Path copy = data.resolve(RestoreTarget.INPUT_NAME);
-        boolean readsInput = files.contains(StandardStream.NAME);
+        boolean readsInput = files.contains(StandardStream.DASH);
         try {
             if (readsInput) {
                 RestoreTarget.requireEmpty(data);
             }
             List<BackupFile> backups = new ArrayList<>();
-            for (Path file : StandardStream.spooled(files, copy)) {
+            for (Path file : StandardStream.spoolStandardInput(files, copy)) {
                 backups.add(BackupFile.open(file));
             }
             System.out.println(
-                    id == null ? alone(backups.getFirst()) : withAll(backups, new NodeId(id)));
+                    id == null
+                            ? restoreSingleNode(backups.getFirst())
+                            : restoreWholeCluster(backups, new NodeId(id)));
             return 0;
         } catch (FileSystemException e) {
             throw e;
@@ -106,22 +108,22 @@ public final class RestoreCommand implements Subcommand {
         }
     }
 
-    private String alone(BackupFile backup) throws IOException {
+    private String restoreSingleNode(BackupFile backup) throws IOException {
         String node = backup.manifest().node();
-        ApiClient any = client.client();
-        SortedMap<String, String> members = any.members();
+        ApiClient api = client.client();
+        SortedMap<String, String> members = api.memberAddresses();
         members.remove(node);
         if (members.isEmpty()) {
             throw new IOException(node + " is the only member: give --whole-cluster");
         }
-        MemberClients clients = client.members(any);
-        Map<String, BackupSource.Horizon> horizons = new TreeMap<>();
+        MemberClients clients = client.memberClients(api);
+        Map<String, BackupSource.RestoreConstraints> purgeStates = new TreeMap<>();
         for (Map.Entry<String, String> member : members.entrySet()) {
-            ApiClient.ApiResponse horizon =
+            ApiClient.ApiResponse response =
                     clients.connect(member.getKey(), member.getValue()).get("/v1/node/horizon");
-            horizons.put(member.getKey(), horizon.as(BackupSource.Horizon.class));
+            purgeStates.put(member.getKey(), response.as(BackupSource.RestoreConstraints.class));
         }
-        for (ClusterDocument.Member member : any.status().members()) {
+        for (ClusterDocument.Member member : api.status().members()) {
             // Only its absence keeps the others from forgetting more deletions before the directory
             // is
             // used.
@@ -132,17 +134,17 @@ public final class RestoreCommand implements Subcommand {
                                 + " 'status' shows it as unreachable");
             }
         }
-        Restore.alone(backup, horizons, data);
+        Restore.singleNode(backup, purgeStates, data);
         return data
                 + " is the data directory of "
                 + node
                 + "; after it starts, anti-entropy repair brings it up to date";
     }
 
-    private String withAll(List<BackupFile> backups, NodeId node) throws IOException {
-        ClusterId cluster = Restore.withAll(backups, node, data);
+    private String restoreWholeCluster(List<BackupFile> backups, NodeId node) throws IOException {
+        ClusterId clusterId = Restore.wholeCluster(backups, node, data);
         Restore.warnings(backups)
                 .forEach(warning -> System.err.println("coterie: warning: " + warning));
-        return data + " is the data directory of " + node + " in the new cluster " + cluster;
+        return data + " is the data directory of " + node + " in the new cluster " + clusterId;
     }
 }

@@ -24,26 +24,27 @@ final class TableExportFiles {
     private static final String SUFFIX = ".json.gz";
 
     /** A file to import, with its number of items if a manifest gives it. */
-    record ItemFile(Path path, OptionalLong items) {}
+    record ItemFile(Path path, OptionalLong itemCount) {}
 
     private TableExportFiles() {}
 
     /** The file itself, or the data files below a directory. */
-    static List<ItemFile> of(Path given) throws IOException {
-        if (!Files.isDirectory(given)) {
-            return List.of(itemFile(given, OptionalLong.empty()));
+    static List<ItemFile> of(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return List.of(itemFile(path, OptionalLong.empty()));
         }
-        List<Path> all;
-        try (Stream<Path> walk = Files.walk(given, FileVisitOption.FOLLOW_LINKS)) {
-            all = walk.filter(Files::isRegularFile).sorted().toList();
+        List<Path> allFiles;
+        try (Stream<Path> walk = Files.walk(path, FileVisitOption.FOLLOW_LINKS)) {
+            allFiles = walk.filter(Files::isRegularFile).sorted().toList();
         } catch (UncheckedIOException e) {
             throw new IOException(e.getMessage(), e);
         }
-        List<Path> manifests = all.stream().filter(file -> file.endsWith(MANIFEST)).toList();
+        List<Path> manifests = allFiles.stream().filter(file -> file.endsWith(MANIFEST)).toList();
         if (manifests.size() > 1) {
             throw new IOException("it contains " + manifests.size() + " exports; name one of them");
         }
-        List<Path> files = all.stream().filter(file -> file.toString().endsWith(SUFFIX)).toList();
+        List<Path> files =
+                allFiles.stream().filter(file -> file.toString().endsWith(SUFFIX)).toList();
         if (files.isEmpty()) {
             throw new IOException(
                     "it has no *"
@@ -51,15 +52,15 @@ final class TableExportFiles {
                             + " files of a full export in DynamoDB JSON;"
                             + " to import uncompressed files or scans, name the files");
         }
-        Path manifest = manifests.isEmpty() ? manifestBeside(given) : manifests.getFirst();
+        Path manifest = manifests.isEmpty() ? manifestBeside(path) : manifests.getFirst();
         List<ItemFile> listed = listedIn(manifest);
-        requireWholeManifest(manifest, listed, files);
+        requireCompleteManifest(manifest, listed, files);
         return listed;
     }
 
     /** Finds the manifest when only the export's directory of data files was named. */
-    private static Path manifestBeside(Path given) throws IOException {
-        Path directory = given.toRealPath();
+    private static Path manifestBeside(Path path) throws IOException {
+        Path directory = path.toRealPath();
         Path manifest = directory.resolveSibling(MANIFEST);
         if (!directory.endsWith("data") || !Files.isRegularFile(manifest)) {
             throw new IOException(
@@ -87,28 +88,28 @@ final class TableExportFiles {
     }
 
     /** Even a gzip file without items has a header. */
-    private static ItemFile itemFile(Path file, OptionalLong items) throws IOException {
+    private static ItemFile itemFile(Path file, OptionalLong itemCount) throws IOException {
         if (file.toString().endsWith(".gz")
                 && Files.isRegularFile(file)
                 && Files.size(file) == 0
-                && !items.equals(OptionalLong.of(0))) {
+                && !itemCount.equals(OptionalLong.of(0))) {
             throw new IOException(file + " is empty; download it again");
         }
-        return new ItemFile(file, items);
+        return new ItemFile(file, itemCount);
     }
 
     /** A manifest that is truncated at the end of a line is still valid JSON. */
-    private static void requireWholeManifest(
+    private static void requireCompleteManifest(
             Path manifest, List<ItemFile> listed, List<Path> present) throws IOException {
         Path summary = manifest.resolveSibling(SUMMARY);
         List<JsonNode> totals = Files.exists(summary) ? entries(summary) : List.of();
         OptionalLong total = totals.isEmpty() ? OptionalLong.empty() : itemCount(totals.getFirst());
         if (total.isPresent()) {
-            long items = listed.stream().mapToLong(file -> file.items().orElse(0)).sum();
-            if (items != total.getAsLong()) {
+            long itemCount = listed.stream().mapToLong(file -> file.itemCount().orElse(0)).sum();
+            if (itemCount != total.getAsLong()) {
                 throw new IOException(
                         "%s lists %s items, but %s counts %s; download both again"
-                                .formatted(MANIFEST, items, SUMMARY, total.getAsLong()));
+                                .formatted(MANIFEST, itemCount, SUMMARY, total.getAsLong()));
             }
             return;
         }

@@ -48,7 +48,7 @@ final class TableImport implements AutoCloseable {
 
     private static final int PROGRESS_ITEMS = 10_000;
 
-    private static final String FORMATS =
+    private static final String EXPECTED_FORMATS =
             "DynamoDB JSON: {\"Item\":{...}} as in a full export,"
                     + " or {\"Items\":[...]} as from 'aws dynamodb scan --output json'";
 
@@ -56,37 +56,37 @@ final class TableImport implements AutoCloseable {
 
     private final DynamoClient client;
     private final String table;
-    private final boolean mayContinue;
+    private final boolean skipsRejectedLines;
     private final Backoff backoff;
     private final ExecutorService writers = Executors.newFixedThreadPool(WRITERS);
     private final Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
-    private final List<String> incomplete = new ArrayList<>();
+    private final List<String> incompleteInputErrors = new ArrayList<>();
     private boolean hasInput;
     private boolean hasMorePages;
 
     /** Fails unless the table exists. */
-    TableImport(DynamoClient client, String table, boolean mayContinue, Backoff backoff) {
+    TableImport(DynamoClient client, String table, boolean skipsRejectedLines, Backoff backoff) {
         this.client = client;
         this.table = table;
-        this.mayContinue = mayContinue;
+        this.skipsRejectedLines = skipsRejectedLines;
         this.backoff = backoff;
         client.call("DescribeTable", DynamoClient.object().put("TableName", table));
     }
 
     /** Returns when all items of the file are stored. */
-    void read(InputStream in, TableExportFiles.ItemFile file) throws IOException {
+    void importItems(InputStream in, TableExportFiles.ItemFile file) throws IOException {
         long before = stored.get() + rejected.get();
         BufferedInputStream buffered = new BufferedInputStream(in);
         buffered.mark(1);
-        hasInput |= buffered.read() >= 0 || file.items().isPresent();
+        hasInput |= buffered.read() >= 0 || file.itemCount().isPresent();
         buffered.reset();
-        read(buffered);
+        importItems(buffered);
         long items = stored.get() + rejected.get() - before;
-        long expected = file.items().orElse(items);
+        long expected = file.itemCount().orElse(items);
         if (items != expected) {
-            incomplete.add(
+            incompleteInputErrors.add(
                     "%s has %s items, but the manifest lists %s; download it again"
                             .formatted(file.path(), items, expected));
         }
@@ -95,77 +95,80 @@ final class TableImport implements AutoCloseable {
     /** Fails if the files that were read are known to lack items. */
     void requireComplete() {
         if (!hasInput) {
-            incomplete.add("the input is empty; expected " + FORMATS);
+            incompleteInputErrors.add("the input is empty; expected " + EXPECTED_FORMATS);
         }
         if (hasMorePages) {
-            incomplete.add(
+            incompleteInputErrors.add(
                     "the scan has more pages, because its last one has a LastEvaluatedKey or NextToken;"
                             + " give all pages in order, or scan without --max-items, --limit and --no-paginate");
         }
-        if (!incomplete.isEmpty()) {
-            throw new ProblemException("incomplete: " + String.join("\n", incomplete));
+        if (!incompleteInputErrors.isEmpty()) {
+            throw new ProblemException("incomplete: " + String.join("\n", incompleteInputErrors));
         }
     }
 
-    private void pageEnded(Set<String> fields) {
+    private void onPageEnd(Set<String> fields) {
         hasMorePages = fields.contains("LastEvaluatedKey") || fields.contains("NextToken");
     }
 
-    void read(InputStream in) throws IOException {
-        List<RecordReader.Found> batch = new ArrayList<>();
+    void importItems(InputStream in) throws IOException {
+        List<RecordReader.InputRecord> batch = new ArrayList<>();
         try {
             JsonRecordReader records =
                     new JsonRecordReader(
                             new LookaheadReader(in),
-                            new JsonRecordReader.Envelope("Items", FORMATS, this::pageEnded));
+                            new JsonRecordReader.Envelope(
+                                    "Items", EXPECTED_FORMATS, this::onPageEnd));
             long bytes = 0;
-            for (RecordReader.Found line = next(records); line != null; line = next(records)) {
+            for (RecordReader.InputRecord line = next(records);
+                    line != null;
+                    line = next(records)) {
                 if (batch.size() == MAX_BATCH_ITEMS
                         || bytes + line.json().length > MAX_BATCH_BYTES) {
                     submit(batch);
                     bytes = 0;
                 }
-                batch.add(records.isInEnvelope() ? asExported(line) : line);
+                batch.add(records.isInEnvelope() ? wrapInItemField(line) : line);
                 bytes += line.json().length;
             }
         } finally {
             // The lines before an unreadable one are stored too.
             submit(batch);
-            awaitAllBut(0);
+            awaitInFlightAtMost(0);
         }
     }
 
-    private static RecordReader.Found asExported(RecordReader.Found item) {
+    private static RecordReader.InputRecord wrapInItemField(RecordReader.InputRecord item) {
         String json = "{\"Item\":" + new String(item.json(), UTF_8) + "}";
-        return new RecordReader.Found(item.line(), json.getBytes(UTF_8));
+        return new RecordReader.InputRecord(item.line(), json.getBytes(UTF_8));
     }
 
     boolean hasRejections() {
         return rejected.get() > 0;
     }
 
-    private RecordReader.@Nullable Found next(RecordReader records) throws IOException {
+    private RecordReader.@Nullable InputRecord next(RecordReader records) throws IOException {
         while (true) {
             try {
                 return records.next();
             } catch (ProblemException e) {
                 reject(e);
-                records.passOver();
+                records.skipInvalidRecord();
             }
         }
     }
 
-    private void submit(List<RecordReader.Found> batch) {
+    private void submit(List<RecordReader.InputRecord> batch) {
         if (!batch.isEmpty()) {
-            List<RecordReader.Found> lines = List.copyOf(batch);
+            List<RecordReader.InputRecord> lines = List.copyOf(batch);
             batch.clear();
-            awaitAllBut(WRITERS - 1);
+            awaitInFlightAtMost(WRITERS - 1);
             inFlight.add(CompletableFuture.runAsync(() -> store(lines), writers));
         }
     }
 
     /** Waits in order, so that the first bad line is the one reported. */
-    private void awaitAllBut(int batches) {
+    private void awaitInFlightAtMost(int batches) {
         try {
             while (inFlight.size() > batches) {
                 inFlight.remove().join();
@@ -176,7 +179,7 @@ final class TableImport implements AutoCloseable {
         }
     }
 
-    private void store(List<RecordReader.Found> lines) {
+    private void store(List<RecordReader.InputRecord> lines) {
         try {
             ArrayNode requests = DynamoClient.object().arrayNode();
             lines.forEach(line -> requests.addObject().set("PutRequest", putRequest(line)));
@@ -187,7 +190,7 @@ final class TableImport implements AutoCloseable {
                 throw e;
             }
             if (lines.size() == 1) {
-                reject(e.in(lines.getFirst().line()));
+                reject(e.atLine(lines.getFirst().line()));
             } else {
                 // One invalid item fails its whole batch, and the error does not say which.
                 lines.forEach(line -> store(List.of(line)));
@@ -195,7 +198,7 @@ final class TableImport implements AutoCloseable {
         }
     }
 
-    private static JsonNode putRequest(RecordReader.Found line) {
+    private static JsonNode putRequest(RecordReader.InputRecord line) {
         JsonNode json;
         try {
             json = MAPPER.readTree(line.json());
@@ -204,34 +207,34 @@ final class TableImport implements AutoCloseable {
                     new ProblemException("bad-line: " + Json.reason(e)).initCause(e);
         }
         if (json.size() != 1 || !json.has("Item")) {
-            throw new ProblemException("bad-line: expected " + FORMATS);
+            throw new ProblemException("bad-line: expected " + EXPECTED_FORMATS);
         }
         return json;
     }
 
     /** Puts are idempotent, so they are also retried after an unknown outcome. */
     private void write(JsonNode requests) {
-        JsonNode left = requests;
+        JsonNode remaining = requests;
         int failures = 0;
         while (true) {
             RuntimeException failure;
             try {
                 JsonNode request =
                         DynamoClient.object()
-                                .set("RequestItems", DynamoClient.object().set(table, left));
+                                .set("RequestItems", DynamoClient.object().set(table, remaining));
                 JsonNode unprocessed =
                         client.call("BatchWriteItem", request).path("UnprocessedItems").path(table);
-                count(left.size() - unprocessed.size());
+                recordStored(remaining.size() - unprocessed.size());
                 if (unprocessed.isEmpty()) {
                     return;
                 }
-                failures = unprocessed.size() < left.size() ? 0 : failures;
-                left = unprocessed;
+                failures = unprocessed.size() < remaining.size() ? 0 : failures;
+                remaining = unprocessed;
                 failure =
                         new ProblemException(
-                                "overloaded: " + left.size() + " items remained unprocessed");
+                                "overloaded: " + remaining.size() + " items remained unprocessed");
             } catch (ProblemException | UnreachableException e) {
-                if (e instanceof ProblemException problem && problem.isRejection()) {
+                if (e instanceof ProblemException problem && problem.isNonRetryable()) {
                     throw e;
                 }
                 failure = e;
@@ -239,11 +242,12 @@ final class TableImport implements AutoCloseable {
             if (++failures == MAX_ATTEMPTS) {
                 throw failure;
             }
-            LockSupport.parkNanos(backoff.nanos(failures - 1, ThreadLocalRandom.current()));
+            LockSupport.parkNanos(
+                    backoff.jitteredDelayNanos(failures - 1, ThreadLocalRandom.current()));
         }
     }
 
-    private void count(int items) {
+    private void recordStored(int items) {
         long total = stored.addAndGet(items);
         if (total % PROGRESS_ITEMS < items) {
             System.err.println("imported " + total + " so far");
@@ -251,7 +255,7 @@ final class TableImport implements AutoCloseable {
     }
 
     private void reject(ProblemException problem) {
-        if (!mayContinue) {
+        if (!skipsRejectedLines) {
             throw problem;
         }
         rejected.incrementAndGet();

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.replication.transport.Authority;
+import coterie.replication.transport.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.URI;
@@ -35,38 +35,38 @@ class AccessKeysTest {
 
     private static final String DESCRIBE = "DynamoDB_20120810.DescribeTable";
     private static final String ORDERS = "{\"TableName\":\"orders\"}";
-    private static final String ACCEPTED = "ResourceNotFoundException";
-    private static final String REJECTED = "UnrecognizedClientException";
+    private static final String ERROR_FOR_VALID_SIGNATURE = "ResourceNotFoundException";
+    private static final String ERROR_FOR_INVALID_SIGNATURE = "UnrecognizedClientException";
 
     @TempDir private static Path directory;
-    @AutoClose private static ClusterHere cluster;
+    @AutoClose private static EmbeddedCluster cluster;
     @AutoClose private static HttpClient http;
 
     @BeforeAll
     static void start() throws Exception {
-        Authority ca = Authority.named("nodes");
-        X509Bundle node = ca.sign("n1");
+        TestCertificateAuthority ca = TestCertificateAuthority.named("nodes");
+        X509Bundle node = ca.issueCertificate("n1");
         cluster =
-                new ClusterHere(
+                new EmbeddedCluster(
                         directory,
                         1,
                         new SettingSources()
-                                .flag(Setting.TLS_CA, file("ca", ca.own().getCertificatePathPEM()))
+                                .flag(Setting.TLS_CA, file("ca", ca.root().getCertificatePathPEM()))
                                 .flag(Setting.TLS_CERT, file("cert", node.getCertificatePathPEM()))
                                 .flag(Setting.TLS_KEY, file("key", node.getPrivateKeyPEM()))
                                 .flag(Setting.ROOT_TOKEN_FILE, file("root", "r".repeat(32)))
                                 .flag(Setting.DYNAMODB_KEY_FILE, file("master", "m".repeat(32))));
         SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(null, ca.own().toTrustManagerFactory().getTrustManagers(), null);
+        tls.init(null, ca.root().toTrustManagerFactory().getTrustManagers(), null);
         http = HttpClient.newBuilder().sslContext(tls).build();
-        token("create ops --role=admin");
+        runTokenCommand("create ops --role=admin");
     }
 
     private static String file(String name, String text) throws IOException {
         return Files.writeString(directory.resolve(name), text).toString();
     }
 
-    private static String token(String arguments) {
+    private static String runTokenCommand(String arguments) {
         Stream<Object> access =
                 Stream.of(
                         "--ca", directory.resolve("ca"), "--token-file", directory.resolve("root"));
@@ -74,7 +74,7 @@ class AccessKeysTest {
                         0,
                         Stream.concat(Stream.of(("token " + arguments).split(" ", -1)), access)
                                 .toArray())
-                .printed()
+                .assertSuccess()
                 .strip();
     }
 
@@ -120,43 +120,43 @@ class AccessKeysTest {
         return request;
     }
 
-    private static String error(HttpRequest.Builder request) throws Exception {
+    private static String sendAndGetErrorType(HttpRequest.Builder request) throws Exception {
         return send(request).path("__type").asText().replaceFirst(".*#", "");
     }
 
     @Test
     void aSignatureIsValidOnlyForItsBodyAndOperation() throws Exception {
-        JsonNode key = accessKey(token("create app --role=admin"));
+        JsonNode key = accessKey(runTokenCommand("create app --role=admin"));
 
-        assertThat(error(signed(key))).isEqualTo(ACCEPTED);
+        assertThat(sendAndGetErrorType(signed(key))).isEqualTo(ERROR_FOR_VALID_SIGNATURE);
         assertThat(
-                        error(
+                        sendAndGetErrorType(
                                 signed(key)
                                         .POST(
                                                 HttpRequest.BodyPublishers.ofString(
                                                         ORDERS.replace("orders", "people")))))
-                .isEqualTo(REJECTED);
+                .isEqualTo(ERROR_FOR_INVALID_SIGNATURE);
         assertThat(
-                        error(
+                        sendAndGetErrorType(
                                 signed(key)
                                         .setHeader(
                                                 "X-Amz-Target",
                                                 DESCRIBE.replace("Describe", "Delete"))))
-                .isEqualTo(REJECTED);
+                .isEqualTo(ERROR_FOR_INVALID_SIGNATURE);
     }
 
     @Test
-    void aKeyEndsWithItsTokenEvenIfTheNameIsReused() throws Exception {
-        JsonNode first = accessKey(token("create shop --role=read"));
-        JsonNode rotated = accessKey(token("rotate shop --keep-previous"));
-        assertThat(error(signed(first))).isEqualTo(ACCEPTED);
-        assertThat(error(signed(rotated))).isEqualTo(ACCEPTED);
+    void accessKeyIsRevokedWithItsTokenEvenIfNameIsReused() throws Exception {
+        JsonNode first = accessKey(runTokenCommand("create shop --role=read"));
+        JsonNode rotated = accessKey(runTokenCommand("rotate shop --keep-previous"));
+        assertThat(sendAndGetErrorType(signed(first))).isEqualTo(ERROR_FOR_VALID_SIGNATURE);
+        assertThat(sendAndGetErrorType(signed(rotated))).isEqualTo(ERROR_FOR_VALID_SIGNATURE);
 
-        token("revoke shop");
-        JsonNode reused = accessKey(token("create shop --role=read:other"));
+        runTokenCommand("revoke shop");
+        JsonNode reused = accessKey(runTokenCommand("create shop --role=read:other"));
 
-        assertThat(error(signed(first))).isEqualTo(REJECTED);
-        assertThat(error(signed(rotated))).isEqualTo(REJECTED);
-        assertThat(error(signed(reused))).isEqualTo("AccessDeniedException");
+        assertThat(sendAndGetErrorType(signed(first))).isEqualTo(ERROR_FOR_INVALID_SIGNATURE);
+        assertThat(sendAndGetErrorType(signed(rotated))).isEqualTo(ERROR_FOR_INVALID_SIGNATURE);
+        assertThat(sendAndGetErrorType(signed(reused))).isEqualTo("AccessDeniedException");
     }
 }

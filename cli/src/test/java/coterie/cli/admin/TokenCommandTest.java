@@ -2,8 +2,8 @@ package coterie.cli.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,28 +18,30 @@ class TokenCommandTest {
 
     @TempDir private Path directory;
 
-    private String option(Ended printedToken) throws IOException {
+    private String tokenFileOption(CliResult printedToken) throws IOException {
         return "--token-file="
                 + Files.writeString(
-                        Files.createTempFile(directory, "token", ""), printedToken.printed());
+                        Files.createTempFile(directory, "token", ""), printedToken.assertSuccess());
     }
 
     @Test
     void rotationRevokesThePreviousTokenOnlyAfterTheNewOneWasPrinted() throws Exception {
-        try (ClusterHere cluster =
-                new ClusterHere(directory.resolve("data"), 1, new SettingSources())) {
-            String first = option(cluster.run(0, "token", "create", "ops", "--role=admin"));
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory.resolve("data"), 1, new SettingSources())) {
+            String first =
+                    tokenFileOption(cluster.run(0, "token", "create", "ops", "--role=admin"));
             String second =
-                    option(cluster.run(0, "token", "rotate", "ops", "--keep-previous", first));
-            assertThat(cluster.run(0, "token", "list", first).printed())
+                    tokenFileOption(
+                            cluster.run(0, "token", "rotate", "ops", "--keep-previous", first));
+            assertThat(cluster.run(0, "token", "list", first).assertSuccess())
                     .containsPattern("ops +token\\+1 +admin");
-            cluster.run(0, "token", "revoke", "ops", "--previous", second).printed();
+            cluster.run(0, "token", "revoke", "ops", "--previous", second).assertSuccess();
             assertThat(cluster.run(0, "token", "list", first).err()).contains("revoked");
 
             OutputStream closed = OutputStream.nullOutputStream();
             closed.close();
             assertThat(
-                            Ended.into(
+                            CliResult.runWithOutput(
                                             closed,
                                             "token",
                                             "rotate",
@@ -50,27 +52,28 @@ class TokenCommandTest {
                                     .status())
                     .isNotZero();
 
-            String last = option(cluster.run(0, "token", "rotate", "ops", second));
+            String last = tokenFileOption(cluster.run(0, "token", "rotate", "ops", second));
             assertThat(cluster.run(0, "token", "list", second).err()).contains("revoked");
-            assertThat(cluster.run(0, "token", "list", last).printed())
+            assertThat(cluster.run(0, "token", "list", last).assertSuccess())
                     .containsPattern("ops +token +admin");
             assertRolesAreCheckedBeforeAnyChange(cluster, last);
         }
     }
 
-    private void assertRolesAreCheckedBeforeAnyChange(ClusterHere cluster, String admin)
+    private void assertRolesAreCheckedBeforeAnyChange(EmbeddedCluster cluster, String admin)
             throws IOException {
-        String writer = option(cluster.run(0, "token", "create", "app", "--role=write:a", admin));
+        String writer =
+                tokenFileOption(cluster.run(0, "token", "create", "app", "--role=write:a", admin));
         Path dump = directory.resolve("dump");
-        cluster.run(0, "put", "a", "k", "old", admin).printed();
-        cluster.run(0, "put", "b", "k", "old", admin).printed();
-        cluster.run(0, "export-all", dump, admin).printed();
-        cluster.run(0, "drop", "a", "--prefix=k", "--yes", writer).printed();
-        cluster.run(0, "put", "a", "k", "new", writer).printed();
+        cluster.run(0, "put", "a", "k", "old", admin).assertSuccess();
+        cluster.run(0, "put", "b", "k", "old", admin).assertSuccess();
+        cluster.run(0, "export-all", dump, admin).assertSuccess();
+        cluster.run(0, "drop", "a", "--prefix=k", "--yes", writer).assertSuccess();
+        cluster.run(0, "put", "a", "k", "new", writer).assertSuccess();
 
         assertThat(cluster.run(0, "drop", "a", "--yes", writer).err()).contains("admin:a");
         assertThat(cluster.run(0, "import-all", dump, writer).err()).contains("write:b");
 
-        assertThat(cluster.run(0, "get", "a", "k", writer).printed()).isEqualTo("new");
+        assertThat(cluster.run(0, "get", "a", "k", writer).assertSuccess()).isEqualTo("new");
     }
 }

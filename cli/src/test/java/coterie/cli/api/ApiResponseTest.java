@@ -22,7 +22,7 @@ class ApiResponseTest {
                     false | <html>Not Found</html>
                     """)
     void anAbsentKeyIsRecognizedByFieldsOrByAnOldNodesDetail(boolean expected, String body) {
-        assertThat(response(404, body).isAbsenceOf(Key.of("b", "k%".getBytes(UTF_8))))
+        assertThat(response(404, body).isNotFoundFor(Key.of("b", "k%".getBytes(UTF_8))))
                 .isEqualTo(expected);
     }
 

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,14 +59,14 @@ class FailoverTest {
         frozen.close();
     }
 
-    private static Ended run(String line, String url) {
-        return Ended.of((line + " --url " + url).split(" "));
+    private static CliResult run(String line, String url) {
+        return CliResult.run((line + " --url " + url).split(" "));
     }
 
     @ParameterizedTest
     @CsvSource({"get b k, GET /v1/kv/b/k", "put b k v, PUT /v1/kv/b/k"})
     void aFrozenNodeIsSkippedAndGetsNoWrite(String line, String request) throws IOException {
-        run(line + " --timeout-ms 500", frozenUrl + "," + healthyUrl).printed();
+        run(line + " --timeout-ms 500", frozenUrl + "," + healthyUrl).assertSuccess();
 
         assertThat(requests).containsExactly(request);
         try (Socket first = frozen.accept()) {
@@ -75,13 +75,13 @@ class FailoverTest {
     }
 
     @Test
-    void anErrorNamesEachNodeAndAnUnknownOutcome() {
-        String rejecting = "http://127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
+    void errorListsEachFailedNodeAndWarnsThatOutcomeIsUnknown() {
+        String closedPortUrl = "http://127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
 
-        assertThat(run("put b k v --timeout-ms 1", rejecting + "," + frozenUrl).err())
+        assertThat(run("put b k v --timeout-ms 1", closedPortUrl + "," + frozenUrl).err())
                 .isEqualTo(
                         "unreachable: %s: Connection refused; %s: no response in time; %s\n",
-                        rejecting, frozenUrl, "the request may still take effect");
+                        closedPortUrl, frozenUrl, "the request may still take effect");
     }
 
     @ParameterizedTest
@@ -102,10 +102,10 @@ class FailoverTest {
     void anErrorNamesItsCause(String scheme, String line, String response, String cause) {
         Thread.ofVirtual().start(() -> respond(response.replace("~", "\r\n")));
 
-        Ended ended = run(line, frozenUrl.replace("http", scheme));
+        CliResult result = run(line, frozenUrl.replace("http", scheme));
 
-        assertThat(ended.status()).isNotZero();
-        assertThat(ended.err()).contains(cause);
+        assertThat(result.status()).isNotZero();
+        assertThat(result.err()).contains(cause);
     }
 
     private void respond(String response) {
@@ -132,8 +132,8 @@ class FailoverTest {
 
     @Test
     void queriesAndLockNamesArePercentEncoded() {
-        run("keys b --prefix a+b", healthyUrl).printed();
-        Ended.of("lock", "a:b/c", "--url", healthyUrl, "true");
+        run("keys b --prefix a+b", healthyUrl).assertSuccess();
+        CliResult.run("lock", "a:b/c", "--url", healthyUrl, "true");
 
         assertThat(requests)
                 .containsExactly(
@@ -145,7 +145,7 @@ class FailoverTest {
     }
 
     @Test
-    void aFollowerKeepsItsCursorThroughFailuresUntilItIsRejected() {
+    void changesFollowKeepsCursorAcrossFailuresUntilRejected() {
         Queue<Integer> statuses = new ConcurrentLinkedQueue<>(List.of(200, 500, 0, 200, 410));
         healthy.createContext(
                 "/v1/changes",
@@ -164,9 +164,9 @@ class FailoverTest {
                     exchange.getResponseBody().flush();
                     exchange.close();
                 });
-        Ended ended = run("changes b --follow", healthyUrl);
+        CliResult result = run("changes b --follow", healthyUrl);
         assertThat(requests).containsExactly("start", "c1", "c1", "c1", "c4");
-        assertThat(ended.status()).isNotZero();
-        assertThat(ended.err()).containsOnlyOnce("retrying").contains("http-500", "http-410");
+        assertThat(result.status()).isNotZero();
+        assertThat(result.err()).containsOnlyOnce("retrying").contains("http-500", "http-410");
     }
 }

@@ -3,7 +3,7 @@ package coterie.cli.data;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.replication.api.Failure;
@@ -34,16 +34,17 @@ class TransactionCommandTest {
 
     @AutoClose private final ApiServer api = new ApiServer(3, keys);
 
-    private Ended run(byte[] bytes) throws IOException {
+    private CliResult run(byte[] bytes) throws IOException {
         Path file = Files.write(directory.resolve("file"), bytes);
-        return Ended.of("transaction", file.toString(), "--url", "http://127.0.0.1:" + api.port());
+        return CliResult.run(
+                "transaction", file.toString(), "--url", "http://127.0.0.1:" + api.port());
     }
 
     @Test
-    void aFileIsTakenAsEditorsSaveItAndEachRunHasAnotherId() throws IOException {
+    void utf8AndUtf16FilesAreAcceptedAndEachRunGetsNewId() throws IOException {
         for (Charset charset : List.of(UTF_8, StandardCharsets.UTF_16LE)) {
             assertThat(run(("\uFEFF" + FILE).getBytes(charset)))
-                    .isEqualTo(new Ended(0, "c0ffee-0\n", ""));
+                    .isEqualTo(new CliResult(0, "c0ffee-0\n", ""));
             assertThat(keys.transactions().getLast().parts().getFirst().key()).isEqualTo(KEY);
         }
         assertThat(keys.transactions()).extracting(TransactionRequest::id).doesNotHaveDuplicates();
@@ -51,27 +52,27 @@ class TransactionCommandTest {
     }
 
     @Test
-    void anUnknownOutcomeIsAskedForUnderTheSameIdWhichIsNamedInTheEnd() throws IOException {
-        keys.decisions.addAll(
+    void unknownOutcomeIsRetriedWithSameIdAndErrorIncludesThatId() throws IOException {
+        keys.nextTransactionOutcomes.addAll(
                 List.of(
                         new Failure.Contended(KEY),
                         Failure.Overloaded.OVERLOADED,
                         new Failure.Contended(KEY)));
 
-        Ended ended = run(FILE.getBytes(UTF_8));
+        CliResult result = run(FILE.getBytes(UTF_8));
 
         String id = keys.transactions().getFirst().id();
         assertThat(keys.transactions())
                 .extracting(TransactionRequest::id)
                 .containsExactly(id, id, id);
-        assertThat(ended.status()).isOne();
-        assertThat(ended.err()).startsWith("contended: ").endsWith("--id " + id + "\n");
+        assertThat(result.status()).isOne();
+        assertThat(result.err()).startsWith("contended: ").endsWith("--id " + id + "\n");
     }
 
     @Test
-    void aRejectionIsFinal() throws IOException {
-        keys.decisions.add(
-                new TransactionOutcome.Refused(KEY, new StrongOutcome.ConditionFailed(null)));
+    void rejectedTransactionIsNotRetried() throws IOException {
+        keys.nextTransactionOutcomes.add(
+                new TransactionOutcome.Rejected(KEY, new StrongOutcome.ConditionFailed(null)));
 
         assertThat(run(FILE.getBytes(UTF_8)).err()).startsWith("precondition-failed: ");
         assertThat(keys.transactions()).hasSize(1);

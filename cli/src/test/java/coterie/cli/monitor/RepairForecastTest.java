@@ -38,7 +38,7 @@ class RepairForecastTest {
     }
 
     @Test
-    void theTimeLeftFollowsFromTheProgress() {
+    void remainingTimeIsExtrapolatedFromProgress() {
         assertThat(
                         RepairForecast.lines(
                                 backlogs(1_100, 2_980),

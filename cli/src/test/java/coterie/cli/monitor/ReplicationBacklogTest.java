@@ -9,15 +9,15 @@ import org.junit.jupiter.api.Test;
 
 class ReplicationBacklogTest {
 
-    private final ReplicationBacklog debt = new ReplicationBacklog();
+    private final ReplicationBacklog backlog = new ReplicationBacklog();
 
     private void add(String id, String node) {
-        debt.add(
+        backlog.add(
                 id, AdminDocuments.read(node.getBytes(StandardCharsets.UTF_8), NodeDocument.class));
     }
 
     @Test
-    void debtIsShownAtAGlance() {
+    void hintsAndUnverifiedPartitionsAreShownAsTables() {
         add(
                 "n1",
                 """
@@ -25,8 +25,8 @@ class ReplicationBacklogTest {
                  "unverified":[{"target":"n2","partition":3},{"target":"n1","partition":5}],
                  "antiEntropy":{"keysRepaired":4,"oldestVerifiedAt":"2026-11-21T10:00:00Z"}}
                 """);
-        debt.addSilent("n2");
-        assertThat(debt.lines())
+        backlog.addUnresponsive("n2");
+        assertThat(backlog.lines())
                 .containsExactly(
                         "HINTS FOR  HELD BY  HINTS  BYTES  OLDEST",
                         "n2         n1       17     20480  12 s",
@@ -37,9 +37,9 @@ class ReplicationBacklogTest {
     }
 
     @Test
-    void aClusterWithoutDebtSaysSo() {
+    void emptyBacklogShowsNoHintsAndNoUnverifiedPartitions() {
         add("n1", "{\"hints\":[],\"unverified\":[],\"antiEntropy\":{\"keysRepaired\":0}}");
-        assertThat(debt.lines())
+        assertThat(backlog.lines())
                 .containsExactly(
                         "no hints",
                         "",
@@ -48,9 +48,9 @@ class ReplicationBacklogTest {
     }
 
     @Test
-    void pairsThatWereNeverComparedAreCounted() {
+    void neverVerifiedReplicasAreReported() {
         add("n1", "{\"antiEntropy\":{\"neverVerified\":2,\"exchanges\":[{},{},{}]}}");
-        assertThat(debt.lines().getLast()).contains("not since startup or ring change");
+        assertThat(backlog.lines().getLast()).contains("not since startup or ring change");
     }
 
     @Test
@@ -61,13 +61,13 @@ class ReplicationBacklogTest {
                 "{\"new\":[1],\"antiEntropy\":{\"new\":{}},"
                         + "\"strong\":{\"new\":2,\"inUse\":true,\"rounds\":7,\"waitingKeys\":5,\"lostPartitions\":3}}");
 
-        assertThat(String.join("\n", debt.lines()))
+        assertThat(String.join("\n", backlog.lines()))
                 .containsPattern(
                         "n1( +-){7}\nn2 +7 +0 +0 +0 +5 +0 +0\nn2 finds too few replicas of 3 ");
     }
 
     @Test
-    void ofManyPartitionsTheFirstAreNamed() {
+    void longPartitionListIsTruncated() {
         StringBuilder unverified = new StringBuilder();
         for (int i = 0; i < 9; i++) {
             unverified
@@ -75,6 +75,6 @@ class ReplicationBacklogTest {
                     .append("{\"target\":\"n1\",\"partition\":" + i + "}");
         }
         add("n1", "{\"antiEntropy\":{},\"unverified\":[" + unverified + "]}");
-        assertThat(debt.lines().getLast()).contains("9: n1/0 n1/1 n1/2 n1/3 n1/4 n1/5 …");
+        assertThat(backlog.lines().getLast()).contains("9: n1/0 n1/1 n1/2 n1/3 n1/4 n1/5 …");
     }
 }

@@ -3,7 +3,7 @@ package coterie.cli.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
@@ -24,18 +24,18 @@ class AddressesTest {
 
     @TempDir private Path directory;
 
-    private static String loopback() throws IOException {
+    private static String ipv6LoopbackInterfaceName() throws IOException {
         NetworkInterface loopback = NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1"));
         assumeTrue(loopback != null, "this machine has no IPv6");
         return loopback.getName();
     }
 
     @Test
-    void aNodeIsFoundUnderEveryFormOfItsAddress() throws Exception {
-        String zone = loopback();
+    void nodeIsReachableWithEveryAddressNotation() throws Exception {
+        String scopeId = ipv6LoopbackInterfaceName();
         List<Integer> ports = NodeUnderTest.freePorts(2);
         int http = ports.getFirst();
-        String peer = "[::1%" + zone + "]:" + ports.getLast();
+        String peer = "[::1%" + scopeId + "]:" + ports.getLast();
         SettingSources sources =
                 new SettingSources()
                         .flag(Setting.ID, "n1")
@@ -46,8 +46,8 @@ class AddressesTest {
                 new HostContext(
                         1,
                         "test",
-                        broken -> {
-                            throw new IllegalStateException(broken);
+                        error -> {
+                            throw new IllegalStateException(error);
                         });
         Server server = Server.start(NodeIdentity.from(sources), Settings.from(sources), host);
         try {
@@ -58,17 +58,25 @@ class AddressesTest {
                             "[::1]",
                             "[0:0:0:0:0:0:0:1]",
                             "[::ffff:127.0.0.1]",
-                            "[::1%" + zone + "]",
-                            "[::1%25" + zone + "]")) {
+                            "[::1%" + scopeId + "]",
+                            "[::1%25" + scopeId + "]")) {
                 String url = "http://" + address + ":" + http;
-                assertThat(Ended.of("keys", "b", "--url", url)).isEqualTo(new Ended(0, "", ""));
+                assertThat(CliResult.run("keys", "b", "--url", url))
+                        .isEqualTo(new CliResult(0, "", ""));
                 assertThat(
-                                Ended.of("set", "n1", "--weight", "1", "--dry-run", "--url", url)
+                                CliResult.run(
+                                                "set",
+                                                "n1",
+                                                "--weight",
+                                                "1",
+                                                "--dry-run",
+                                                "--url",
+                                                url)
                                         .status())
                         .isZero();
             }
-            assertThat(Ended.of("status", "--url", "http://[::1]:" + http).out())
-                    .contains("[::1%" + zone + "]:" + http);
+            assertThat(CliResult.run("status", "--url", "http://[::1]:" + http).out())
+                    .contains("[::1%" + scopeId + "]:" + http);
         } finally {
             server.stop();
         }

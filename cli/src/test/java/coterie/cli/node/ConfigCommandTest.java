@@ -3,7 +3,7 @@ package coterie.cli.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.security.Secrets;
@@ -23,8 +23,8 @@ class ConfigCommandTest {
 
     @TempDir private Path directory;
 
-    private Ended run(String command, String yaml) throws IOException {
-        return Ended.of(
+    private CliResult run(String command, String yaml) throws IOException {
+        return CliResult.run(
                 "config",
                 command,
                 "--config",
@@ -36,7 +36,7 @@ class ConfigCommandTest {
         InputStream before = System.in;
         try {
             System.setIn(new ByteArrayInputStream("partitions: 16".getBytes(UTF_8)));
-            assertThat(Ended.of("config", "print", "--config", "-").printed())
+            assertThat(CliResult.run("config", "print", "--config", "-").assertSuccess())
                     .containsPattern("partitions: \"16\" +# \\(standard input\\):1");
         } finally {
             System.setIn(before);
@@ -44,8 +44,8 @@ class ConfigCommandTest {
     }
 
     @Test
-    void everyMistakeIsListedWithItsLineAndWhatIsAllowed() throws IOException {
-        Ended ended =
+    void everyErrorIsListedWithItsLineAndAllowedValues() throws IOException {
+        CliResult result =
                 run(
                         "check",
                         """
@@ -58,8 +58,8 @@ class ConfigCommandTest {
                         limits.siblings: [3]
                         tls.cert: missing.pem
                         """);
-        assertThat(ended.status()).isEqualTo(2);
-        assertThat(ended.err())
+        assertThat(result.status()).isEqualTo(2);
+        assertThat(result.err())
                 .containsPattern("yaml:1.*invalid id")
                 .containsPattern("yaml:2.*HOST:PORT")
                 .containsPattern("yaml:4.*hints.max-age")
@@ -71,24 +71,23 @@ class ConfigCommandTest {
     }
 
     @Test
-    void whatIsPrintedIsReadAgainAndHoldsNoSecret() throws IOException {
+    void printedConfigIsValidInputAndContainsNoSecret() throws IOException {
         String secret = "s".repeat(Secrets.MIN_LENGTH);
         String printed =
                 run(
                                 "print",
                                 "id: 007\ndata: 'a \"b\" # c'\npeer: 0.0.0.0:1\nsecret-file: "
                                         + Files.writeString(directory.resolve("s"), secret))
-                        .printed();
+                        .assertSuccess();
         assertThat(printed)
                 .containsPattern("id: \"007\" +# .*yaml:1")
                 .containsPattern("ring.lease: \"10s\" +# default")
                 .doesNotContain(secret);
-        assertThat(run("check", printed).printed()).contains("007 are in order");
+        assertThat(run("check", printed).assertSuccess()).contains("007 are in order");
     }
 
     @Test
-    void anUnguardedAddressIsRejectedUnlessTheOperatorOrADirectoryOfTheFirstReleaseSaysOtherwise()
-            throws IOException {
+    void exposedAddressWithoutSecretNeedsInsecureFlagOrDirectoryOfVersion010() throws IOException {
         String node = "id: n1\ndata: " + directory + "\ncluster: n1=192.0.2.1:9101\n";
         assertThat(run("check", node).err()).contains("not on loopback", "--insecure");
         assertThat(run("check", node + "peer: localhost:1\nhttp: 0.0.0.0:2").status()).isEqualTo(2);
@@ -122,7 +121,7 @@ class ConfigCommandTest {
                         directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
             upgraded.raiseFormat(3);
         }
-        Ended old = run("check", node);
+        CliResult old = run("check", node);
         assertThat(old.status()).isZero();
         assertThat(old.err())
                 .contains("warning", "version 0.1.0", "--secret-file")

@@ -3,7 +3,7 @@ package coterie.cli.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -81,16 +81,16 @@ class FullDiskStartTest {
                 "4MiB");
     }
 
-    private Ended client(String... arguments) {
-        String[] all = List.of(arguments).toArray(new String[arguments.length + 2]);
-        all[arguments.length] = "--url";
-        all[arguments.length + 1] = "http://127.0.0.1:" + ports.getLast();
-        return Ended.of(all);
+    private CliResult runCommand(String... arguments) {
+        String[] withUrl = List.of(arguments).toArray(new String[arguments.length + 2]);
+        withUrl[arguments.length] = "--url";
+        withUrl[arguments.length + 1] = "http://127.0.0.1:" + ports.getLast();
+        return CliResult.run(withUrl);
     }
 
-    private int fill() {
+    private int writeUntilDiskIsFull() {
         for (int i = 0; ; i++) {
-            Ended put = client("put", "b", "k" + i, "x".repeat(VALUE_BYTES));
+            CliResult put = runCommand("put", "b", "k" + i, "x".repeat(VALUE_BYTES));
             if (put.status() != 0) {
                 assertThat(put.err()).startsWith("insufficient-storage: ");
                 return i;
@@ -98,41 +98,42 @@ class FullDiskStartTest {
         }
     }
 
-    private static void takeAllThatIsLeft(Path file) throws IOException {
+    private static void fillRemainingSpace(Path file) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
             for (byte[] chunk = new byte[4096]; ; ) {
                 out.write(chunk);
             }
-        } catch (IOException full) {
+        } catch (IOException diskFull) {
             assertThat(Files.size(file)).isPositive();
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void itStartsAndServesWhatItHolds(boolean wasStoppedInOrder) throws IOException {
-        int written = fillAndEnd(wasStoppedInOrder);
-        takeAllThatIsLeft(disk().resolve("another-program"));
+    void nodeStartsOnFullDiskAndServesStoredValues(boolean wasStoppedGracefully)
+            throws IOException {
+        int written = fillAndStop(wasStoppedGracefully);
+        fillRemainingSpace(disk().resolve("another-program"));
         assertServes(written);
     }
 
     @Test
-    void itStartsInADirectoryOfAVersionThatKeptNoLibrary() throws IOException {
-        int written = fillAndEnd(true);
+    void nodeStartsOnFullDiskWithoutExtractedNativeLibraries() throws IOException {
+        int written = fillAndStop(true);
         for (Path file : List.of(Path.of("lmdb.so"), Path.of("libjffi-1.2.so"), Path.of(""))) {
             Files.delete(disk().resolve("data/native").resolve(file));
         }
-        takeAllThatIsLeft(disk().resolve("another-program"));
+        fillRemainingSpace(disk().resolve("another-program"));
         assertServes(written);
     }
 
-    private int fillAndEnd(boolean inOrder) {
+    private int fillAndStop(boolean gracefully) {
         int written;
         try (NodeUnderTest node = serve()) {
-            assertThat(node.line()).startsWith("ready ");
-            written = fill();
+            assertThat(node.nextLine()).startsWith("ready ");
+            written = writeUntilDiskIsFull();
             assertThat(written).isPositive();
-            if (inOrder) {
+            if (gracefully) {
                 node.terminate();
                 assertThat(node.exitStatus()).isZero();
             }
@@ -142,11 +143,12 @@ class FullDiskStartTest {
 
     private void assertServes(int written) {
         try (NodeUnderTest node = serve()) {
-            assertThat(node.line()).startsWith("ready ");
-            assertThat(client("get", "b", "k" + (written - 1)).out()).hasSize(VALUE_BYTES);
-            assertThat(client("put", "b", "new", "x").err()).startsWith("insufficient-storage: ");
-            assertThat(client("delete", "b", "k0")).isEqualTo(new Ended(0, "", ""));
-            assertThat(client("get", "b", "k0").err()).startsWith("not-found: ");
+            assertThat(node.nextLine()).startsWith("ready ");
+            assertThat(runCommand("get", "b", "k" + (written - 1)).out()).hasSize(VALUE_BYTES);
+            assertThat(runCommand("put", "b", "new", "x").err())
+                    .startsWith("insufficient-storage: ");
+            assertThat(runCommand("delete", "b", "k0")).isEqualTo(new CliResult(0, "", ""));
+            assertThat(runCommand("get", "b", "k0").err()).startsWith("not-found: ");
         }
     }
 }

@@ -15,7 +15,7 @@ class ProgressTextTest {
     }
 
     @Test
-    void aChangeThatCopiesHasABar() {
+    void copyingStepShowsProgressBar() {
         assertThat(
                         ProgressText.of(
                                 json(
@@ -29,7 +29,7 @@ class ProgressTextTest {
     }
 
     @Test
-    void inTheSecondStepThereIsNoBarSinceAllCopiesAreMade() {
+    void switchStepShowsNoProgressBar() {
         InProgress change =
                 json(
                         "{'kind':'leave','member':'n2','step':'switch','cancelled':false,"
@@ -41,7 +41,7 @@ class ProgressTextTest {
     }
 
     @Test
-    void itIsToldForWhomAChangeWaitsSinceWhenAndWhatCanBeDone() {
+    void blockedChangeShowsUnreachableMembersAndAdvice() {
         assertThat(
                         ProgressText.of(
                                 json(
@@ -56,7 +56,7 @@ class ProgressTextTest {
     }
 
     @Test
-    void ofWhatIsNotKnownNothingIsSaid() {
+    void unknownProgressIsOmitted() {
         InProgress change = json("{'kind':'leave','member':'n2','step':'begin','cancelled':true}");
         assertThat(ProgressText.of(change)).isEqualTo("leave n2: begin (undone)");
         assertThat(ProgressText.percent(change)).isEqualTo(-1);
@@ -68,12 +68,12 @@ class ProgressTextTest {
     }
 
     @Test
-    void sizesAndTimesAreShort() {
-        assertThat(PlanText.bytes(0)).isEqualTo("0 bytes");
-        assertThat(PlanText.bytes(1023)).isEqualTo("1023 bytes");
-        assertThat(PlanText.bytes(Long.MAX_VALUE)).isEqualTo("8.0 EiB");
-        assertThat(PlanText.seconds(119)).isEqualTo("119 s");
-        assertThat(PlanText.seconds(7_199)).isEqualTo("119 min");
-        assertThat(PlanText.seconds(7_200)).isEqualTo("2 h");
+    void sizesAndDurationsUseCompactUnits() {
+        assertThat(PlanText.formatBytes(0)).isEqualTo("0 bytes");
+        assertThat(PlanText.formatBytes(1023)).isEqualTo("1023 bytes");
+        assertThat(PlanText.formatBytes(Long.MAX_VALUE)).isEqualTo("8.0 EiB");
+        assertThat(PlanText.formatSeconds(119)).isEqualTo("119 s");
+        assertThat(PlanText.formatSeconds(7_199)).isEqualTo("119 min");
+        assertThat(PlanText.formatSeconds(7_200)).isEqualTo("2 h");
     }
 }

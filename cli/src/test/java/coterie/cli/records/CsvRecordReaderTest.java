@@ -26,8 +26,10 @@ class CsvRecordReaderTest {
     private static List<String> rows(String text) throws IOException {
         RecordReader records = RecordReader.of(new LookaheadReader(file(text)), "id");
         List<String> rows = new ArrayList<>();
-        for (RecordReader.Found found = records.next(); found != null; found = records.next()) {
-            rows.add(found.line() + new String(found.json(), StandardCharsets.UTF_8));
+        for (RecordReader.InputRecord record = records.next();
+                record != null;
+                record = records.next()) {
+            rows.add(record.line() + new String(record.json(), StandardCharsets.UTF_8));
         }
         return rows;
     }
@@ -37,8 +39,8 @@ class CsvRecordReaderTest {
 
         static Rows from(SplittableGenerator random) {
             return new Rows(
-                    Gen.lists(Gen.texts("a \",;\n\r漢", 0, 12), 0, 9).from(random),
-                    Gen.oneOf(List.of("\n", "\r\n", "\r")).from(random),
+                    Gen.lists(Gen.texts("a \",;\n\r漢", 0, 12), 0, 9).generate(random),
+                    Gen.oneOf(List.of("\n", "\r\n", "\r")).generate(random),
                     random.nextBoolean());
         }
 
@@ -52,7 +54,7 @@ class CsvRecordReaderTest {
     }
 
     @Test
-    void eachCellComesBackToTheCharacter() {
+    void quotedCellsRoundTripExactly() {
         Property.forAll(
                 1_000,
                 Rows::from,
@@ -60,21 +62,21 @@ class CsvRecordReaderTest {
                     List<String> cells = new ArrayList<>();
                     for (String row : rows(rows.text())) {
                         String json = row.substring(row.indexOf('{'));
-                        cells.add(ObjectLine.field(json.getBytes(StandardCharsets.UTF_8), "text"));
+                        cells.add(ExportLine.field(json.getBytes(StandardCharsets.UTF_8), "text"));
                     }
                     assertThat(cells).isEqualTo(rows.cells());
                 });
     }
 
     @Test
-    void aTableIsReadToItsEnd() throws IOException {
-        String long1 = "x".repeat(100_000);
+    void allRowsAreReadDespiteMultiLineAndLongCells() throws IOException {
+        String longCell = "x".repeat(100_000);
         assertThat(rows("id,b\n1,\"two\nlines\"\n2,b\n3,\"c\""))
                 .containsExactly(
                         "2{\"id\":\"1\",\"b\":\"two\\nlines\"}",
                         "4{\"id\":\"2\",\"b\":\"b\"}",
                         "5{\"id\":\"3\",\"b\":\"c\"}");
-        assertThat(rows("id,b\n1,\"" + long1 + "\n\"\n2,b\n3,"))
+        assertThat(rows("id,b\n1,\"" + longCell + "\n\"\n2,b\n3,"))
                 .hasSize(3)
                 .last()
                 .isEqualTo("5{\"id\":\"3\",\"b\":\"\"}");
@@ -83,7 +85,7 @@ class CsvRecordReaderTest {
     }
 
     @Test
-    void aQuoteThatIsNeverClosedIsNamedWhereItWasOpened() throws IOException {
+    void unclosedQuoteIsReportedAtItsOpeningPosition() throws IOException {
         String text = "id,b,c\n1,\"x\ny\",\"open\n2,b,c\n3,d,e\n";
         assertThatThrownBy(() -> rows(text))
                 .isInstanceOf(ProblemException.class)
@@ -93,14 +95,14 @@ class CsvRecordReaderTest {
 
         RecordReader records = RecordReader.of(new LookaheadReader(file(text)), "id");
         assertThatThrownBy(records::next).isInstanceOf(ProblemException.class);
-        assertThat(records.passOver()).isEqualTo(3);
-        RecordReader.Found found = records.next();
-        assertThat(found).isNotNull();
-        assertThat(found.line()).isEqualTo(4);
+        assertThat(records.skipInvalidRecord()).isEqualTo(3);
+        RecordReader.InputRecord record = records.next();
+        assertThat(record).isNotNull();
+        assertThat(record.line()).isEqualTo(4);
     }
 
     @Test
-    void aFileOfUnusualBlanksAloneHasNoHead() {
+    void fileWithOnlyFormFeedIsRejectedForMissingHeader() {
         assertThatThrownBy(() -> rows("\f")).hasMessageContaining("neither JSON nor a CSV header");
     }
 }

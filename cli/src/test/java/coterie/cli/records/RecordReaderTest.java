@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Test;
 /** What is read of a file, in whatever form and encoding it was saved. */
 class RecordReaderTest {
 
-    private static final String MARK = "\uFEFF";
+    private static final String BOM = "\uFEFF";
 
     /** In which objects stand in a file: between them, and around and within each. */
-    private enum Form {
+    private enum Layout {
         LINES("", "\n", "", false),
         BLANK_LINES("\n \n", "\n\t\n\n", " \n ", false),
         ONE_LINE("", " ", "", false),
-        JOINED_FILES(MARK, "\n" + MARK, "\n", false),
+        JOINED_FILES(BOM, "\n" + BOM, "\n", false),
         PRETTY("", "\n", "\n", true),
         ARRAY("[", ",", "]", false),
         PRETTY_ARRAY("[\n  ", ",\n  ", "\n]\n", true);
@@ -42,7 +42,7 @@ class RecordReaderTest {
         private final String after;
         private final boolean isPretty;
 
-        Form(String before, String between, String after, boolean isPretty) {
+        Layout(String before, String between, String after, boolean isPretty) {
             this.before = before;
             this.between = between;
             this.after = after;
@@ -63,9 +63,10 @@ class RecordReaderTest {
         }
     }
 
-    private record Saved(List<String> objects, String text, Charset charset, int gzipMembers) {
+    private record GeneratedFile(
+            List<String> objects, String text, Charset charset, int gzipMembers) {
 
-        static Saved from(SplittableGenerator random) {
+        static GeneratedFile from(SplittableGenerator random) {
             List<String> objects =
                     Gen.lists(
                                     Gen.texts("ab ü€漢", 0, 9)
@@ -73,36 +74,36 @@ class RecordReaderTest {
                                                     "{\"id\":\"%s😀\",\"n\":1.10}".formatted(text)),
                                     0,
                                     9)
-                            .from(random);
-            String lineEnd = Gen.oneOf(List.of("\n", "\r\n", "\r")).from(random);
-            String text = Gen.oneOf(List.of(Form.values())).from(random).of(objects);
-            return new Saved(
+                            .generate(random);
+            String lineEnd = Gen.oneOf(List.of("\n", "\r\n", "\r")).generate(random);
+            String text = Gen.oneOf(List.of(Layout.values())).generate(random).of(objects);
+            return new GeneratedFile(
                     objects,
-                    (random.nextBoolean() ? MARK : "") + text.replace("\n", lineEnd),
+                    (random.nextBoolean() ? BOM : "") + text.replace("\n", lineEnd),
                     Gen.oneOf(
                                     List.of(
                                             StandardCharsets.UTF_8,
                                             StandardCharsets.UTF_16LE,
                                             StandardCharsets.UTF_16BE))
-                            .from(random),
+                            .generate(random),
                     random.nextInt(3));
         }
 
         InputStream file() throws IOException {
             byte[] bytes = text.getBytes(charset);
-            ByteArrayOutputStream packed = new ByteArrayOutputStream();
+            ByteArrayOutputStream compressed = new ByteArrayOutputStream();
             int half = bytes.length / 2;
             if (gzipMembers == 0) {
-                return slow(bytes);
+                return slowStream(bytes);
             }
-            pack(bytes, 0, gzipMembers == 1 ? bytes.length : half, packed);
+            gzip(bytes, 0, gzipMembers == 1 ? bytes.length : half, compressed);
             if (gzipMembers == 2) {
-                pack(bytes, half, bytes.length - half, packed);
+                gzip(bytes, half, bytes.length - half, compressed);
             }
-            return slow(packed.toByteArray());
+            return slowStream(compressed.toByteArray());
         }
 
-        private static void pack(byte[] bytes, int from, int length, OutputStream out)
+        private static void gzip(byte[] bytes, int from, int length, OutputStream out)
                 throws IOException {
             GZIPOutputStream gzip = new GZIPOutputStream(out);
             gzip.write(bytes, from, length);
@@ -111,7 +112,7 @@ class RecordReaderTest {
     }
 
     /** As it comes through a pipe: a little at a time, and nobody knows whether more will. */
-    private static InputStream slow(byte[] bytes) {
+    private static InputStream slowStream(byte[] bytes) {
         return new ByteArrayInputStream(bytes) {
             @Override
             public synchronized int read(byte[] into, int offset, int length) {
@@ -125,39 +126,41 @@ class RecordReaderTest {
         };
     }
 
-    private static List<RecordReader.Found> all(InputStream file, @Nullable String keyField)
-            throws IOException {
+    private static List<RecordReader.InputRecord> readAll(
+            InputStream file, @Nullable String keyField) throws IOException {
         RecordReader records = RecordReader.of(new LookaheadReader(file), keyField);
-        List<RecordReader.Found> all = new ArrayList<>();
-        for (RecordReader.Found found = records.next(); found != null; found = records.next()) {
-            all.add(found);
+        List<RecordReader.InputRecord> result = new ArrayList<>();
+        for (RecordReader.InputRecord record = records.next();
+                record != null;
+                record = records.next()) {
+            result.add(record);
         }
-        return all;
+        return result;
     }
 
     private static List<String> texts(InputStream file, @Nullable String keyField)
             throws IOException {
-        return all(file, keyField).stream()
-                .map(found ->
-                        new String(ObjectLine.withoutLayout(found.json()), StandardCharsets.UTF_8))
+        return readAll(file, keyField).stream()
+                .map(record -> new String(ExportLine.minify(record.json()), StandardCharsets.UTF_8))
                 .toList();
     }
 
     private static InputStream file(String text) {
-        return slow(text.getBytes(StandardCharsets.UTF_8));
+        return slowStream(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Test
-    void theSameObjectsAreReadHoweverTheyWereSaved() {
+    void sameObjectsAreReadFromEveryLayoutEncodingAndCompression() {
         Property.forAll(
                 2_000,
-                Saved::from,
-                saved -> assertThat(texts(saved.file(), null)).isEqualTo(saved.objects()));
+                GeneratedFile::from,
+                generated ->
+                        assertThat(texts(generated.file(), null)).isEqualTo(generated.objects()));
     }
 
     @Test
-    void rowsOfATableAreObjectsWithTextsWhateverSeparatesThem() throws IOException {
-        List<String> wanted =
+    void csvRowsBecomeObjectsOfStringsWithAnyDelimiter() throws IOException {
+        List<String> expected =
                 List.of(
                         "{\"id\":\"007\",\"name\":\"Zürich, 😀\",\"n\":\"1.10\"}",
                         "{\"id\":\"8\",\"name\":\"two\\nlines\",\"n\":\"\"}");
@@ -172,12 +175,12 @@ class RecordReaderTest {
                         texts(file(text), "id").stream()
                                 .map(row -> row.replace("\\r\\n", "\\n").replace("\\r", "\\n"))
                                 .toList();
-                assertThat(read).as(text).isEqualTo(wanted);
+                assertThat(read).as(text).isEqualTo(expected);
             }
         }
         assertThat(texts(file("sep=|\nid|a,b\n1|x\n"), "id"))
                 .containsExactly("{\"id\":\"1\",\"a,b\":\"x\"}");
-        assertThat(texts(file(MARK + "\n,id,,\n0,1\n,2,,\n"), "id"))
+        assertThat(texts(file(BOM + "\n,id,,\n0,1\n,2,,\n"), "id"))
                 .containsExactly("{\"\":\"0\",\"id\":\"1\"}", "{\"id\":\"2\"}");
         assertThatThrownBy(() -> texts(file("id,,\n1,,x\n"), "id"))
                 .hasMessage("bad-line: line 2 has 'x' in column 3, which has no name");
@@ -186,7 +189,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void anEnvelopeMayBeLargerThanTheMemoryForARecord() throws IOException {
+    void envelopeMayExceedMaximumRecordSize() throws IOException {
         String item = "{\"Items\":[\"" + "é".repeat(100) + "\"]}";
         String text =
                 "{\"a\":{},\"Items\":[" + (item + ",").repeat(999) + item + "],\"b\":1,\"c\":null}";
@@ -203,17 +206,20 @@ class RecordReaderTest {
     }
 
     @Test
-    void eachRecordKnowsTheLineInWhichItBegins() throws IOException {
+    void recordsReportTheirStartingLine() throws IOException {
         String objects = "{}\r\n\r\n{\r\n}{}\r{}";
-        assertThat(all(file(objects), null).stream().map(RecordReader.Found::line).toList())
+        assertThat(
+                        readAll(file(objects), null).stream()
+                                .map(RecordReader.InputRecord::line)
+                                .toList())
                 .containsExactly(1L, 3L, 4L, 5L);
         String rows = "id,b\n1,2\n\n3,\"4\n\n5\"\n6,7\n";
-        assertThat(all(file(rows), "id").stream().map(RecordReader.Found::line).toList())
+        assertThat(readAll(file(rows), "id").stream().map(RecordReader.InputRecord::line).toList())
                 .containsExactly(2L, 4L, 7L);
     }
 
     @Test
-    void anotherEncodingIsNamedWithThePlaceWhereItShows() {
+    void unsupportedEncodingIsReportedWithPosition() {
         String line = "{\"name\":\"plain\"}\n";
         String german = line + "{\"name\":\"Zürich grüßt Köln und Düsseldorf für schöne Tage\"}\n";
         String russian =
@@ -231,15 +237,15 @@ class RecordReaderTest {
         assertRejected(new byte[] {'P', 'K', 3, 4, 20, 0}, "not text", "ZIP");
     }
 
-    private static void assertRejected(byte[] file, String... said) {
-        assertThatThrownBy(() -> all(slow(file), null))
+    private static void assertRejected(byte[] file, String... messages) {
+        assertThatThrownBy(() -> readAll(slowStream(file), null))
                 .isInstanceOf(CharConversionException.class)
                 .message()
-                .contains(said);
+                .contains(messages);
     }
 
     @Test
-    void whatIsDamagedIsNamedAndReadingGoesOnBehindIt() throws IOException {
+    void corruptRecordsAreReportedAndSkipped() throws IOException {
         String text =
                 """
                 [
@@ -253,21 +259,22 @@ class RecordReaderTest {
                   {"id": 5}\
                 """;
         RecordReader records = RecordReader.of(new LookaheadReader(file(text)), null);
-        List<String> told = new ArrayList<>();
-        boolean isMore = true;
-        while (isMore) {
+        List<String> events = new ArrayList<>();
+        boolean hasMore = true;
+        while (hasMore) {
             try {
-                RecordReader.Found found = records.next();
-                isMore = found != null;
-                told.add(found == null ? "end" : new String(found.json(), StandardCharsets.UTF_8));
+                RecordReader.InputRecord record = records.next();
+                hasMore = record != null;
+                events.add(
+                        record == null ? "end" : new String(record.json(), StandardCharsets.UTF_8));
             } catch (ProblemException e) {
-                told.add(
+                events.add(
                         String.valueOf(e.getMessage()).replaceAll(":.*\\(", " (")
                                 + " to "
-                                + records.passOver());
+                                + records.skipInvalidRecord());
             }
         }
-        assertThat(told)
+        assertThat(events)
                 .containsExactly(
                         "{\"id\": 1}",
                         "bad-line (line 4, column 15) to 5",
@@ -280,24 +287,25 @@ class RecordReaderTest {
     }
 
     @Test
-    void aRecordThatIsTooLongForTheMemoryIsNamedAndTheNextOneIsRead() throws IOException {
-        int most = 100_000;
-        String longOne = "x".repeat(3 * most);
-        String fits = "x".repeat(most - 20);
+    void oversizedRecordIsReportedAndSkipped() throws IOException {
+        int maxBytes = 100_000;
+        String tooLong = "x".repeat(3 * maxBytes);
+        String fits = "x".repeat(maxBytes - 20);
         String objects =
-                "{\"a\":1}\n{\"a\":\"%s\"}\n{\"a\":\"%s\"}\n{\"a\":2}".formatted(longOne, fits);
-        String rows = "a\n1\n\"%s\"\n%s\n2".formatted(longOne, fits);
+                "{\"a\":1}\n{\"a\":\"%s\"}\n{\"a\":\"%s\"}\n{\"a\":2}".formatted(tooLong, fits);
+        String rows = "a\n1\n\"%s\"\n%s\n2".formatted(tooLong, fits);
         for (String text : List.of(objects, rows)) {
             RecordReader records =
                     RecordReader.of(
-                            new LookaheadReader(file(text), most), text.equals(rows) ? "a" : null);
+                            new LookaheadReader(file(text), maxBytes),
+                            text.equals(rows) ? "a" : null);
             assertThat(records.next()).isNotNull();
             long line = text.equals(rows) ? 3 : 2;
             assertThatThrownBy(records::next)
                     .isInstanceOf(ProblemException.class)
                     .hasMessageContaining(
                             "line " + line + " begins a record of more than 100000 bytes");
-            assertThat(records.passOver()).isEqualTo(line);
+            assertThat(records.skipInvalidRecord()).isEqualTo(line);
             assertThat(records.next()).isNotNull();
             assertThat(records.next()).isNotNull();
             assertThat(records.next()).isNull();

@@ -26,13 +26,13 @@ public final class ArchivedClasses {
 
     private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
 
-    private static final List<Path> ENTRIES =
+    private static final List<Path> CLASS_PATH_ENTRIES =
             Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, 0))
                     .map(Path::of)
                     .toList();
 
     public static final String CLASS_PATH =
-            ENTRIES.stream()
+            CLASS_PATH_ENTRIES.stream()
                     .map(entry -> jar(entry).toString())
                     .collect(Collectors.joining(File.pathSeparator));
 
@@ -50,11 +50,11 @@ public final class ArchivedClasses {
     private ArchivedClasses() {}
 
     /** The command line of a JVM that starts quickly, up to the main class. */
-    public static List<String> java() {
-        return java("-XX:SharedArchiveFile=" + ARCHIVE);
+    public static List<String> javaCommand() {
+        return javaCommand("-XX:SharedArchiveFile=" + ARCHIVE);
     }
 
-    private static List<String> java(String archiveFlag) {
+    private static List<String> javaCommand(String archiveFlag) {
         return List.of(
                 ProcessHandle.current().info().command().orElseThrow(),
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
@@ -74,7 +74,7 @@ public final class ArchivedClasses {
     /** Directories are packed, because the JVM archives only classes that come from jars. */
     private static Path jar(Path entry) {
         return Files.isDirectory(entry)
-                ? DIRECTORY.resolve(ENTRIES.indexOf(entry) + ".jar")
+                ? DIRECTORY.resolve(CLASS_PATH_ENTRIES.indexOf(entry) + ".jar")
                 : entry;
     }
 
@@ -86,7 +86,9 @@ public final class ArchivedClasses {
             String current = CLASS_PATH + "\n" + Runtime.version() + "\n" + lastModifiedMillis();
             if (!Files.exists(stamp) || !Files.readString(stamp).equals(current)) {
                 Files.deleteIfExists(stamp);
-                ENTRIES.stream().filter(Files::isDirectory).forEach(ArchivedClasses::pack);
+                CLASS_PATH_ENTRIES.stream()
+                        .filter(Files::isDirectory)
+                        .forEach(ArchivedClasses::pack);
                 train();
                 Files.writeString(stamp, current);
             }
@@ -95,7 +97,7 @@ public final class ArchivedClasses {
 
     private static long lastModifiedMillis() throws IOException {
         long last = 0;
-        for (Path entry : ENTRIES.stream().filter(Files::exists).toList()) {
+        for (Path entry : CLASS_PATH_ENTRIES.stream().filter(Files::exists).toList()) {
             try (Stream<Path> files = Files.walk(entry)) {
                 last =
                         files.mapToLong(file -> file.toFile().lastModified())
@@ -114,14 +116,14 @@ public final class ArchivedClasses {
 
     private static void train() throws IOException {
         Path log = DIRECTORY.resolve("training.log");
-        List<String> command = new ArrayList<>(java("-XX:ArchiveClassesAtExit=" + ARCHIVE));
+        List<String> command = new ArrayList<>(javaCommand("-XX:ArchiveClassesAtExit=" + ARCHIVE));
         String port = NodeUnderTest.freePorts(3).getFirst().toString();
         command.addAll(List.of("coterie.cli.Main", "dev", "--http-port", port));
         Files.deleteIfExists(ARCHIVE);
-        Path typed = Files.writeString(DIRECTORY.resolve("typed.txt"), "status\nquit\n");
+        Path input = Files.writeString(DIRECTORY.resolve("typed.txt"), "status\nquit\n");
         Process training =
                 new ProcessBuilder(command)
-                        .redirectInput(typed.toFile())
+                        .redirectInput(input.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();

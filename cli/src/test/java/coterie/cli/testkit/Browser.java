@@ -34,10 +34,10 @@ public final class Browser implements AutoCloseable {
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
     private static final Path AXE = ROOT.resolve(".ci/console/node_modules/axe-core/axe.min.js");
     private static final int MAX_TABS = 200;
-    private static final int WIDE = 1_280;
-    private static final int PHONE = 360;
+    private static final int DESKTOP_WIDTH = 1_280;
+    private static final int PHONE_WIDTH = 360;
 
-    private static final String FIND =
+    private static final String FIND_CONTROL_SCRIPT =
             """
             const name = (one) => one.ariaLabel ?? [...(one.labels?.[0] ?? one).childNodes]
                 .filter((node) => node instanceof Text).map((node) => node.data).join("");
@@ -47,19 +47,19 @@ public final class Browser implements AutoCloseable {
             """;
 
     /** What the page is used with. */
-    public enum Hands {
+    public enum InputDevice {
         MOUSE,
         KEYBOARD
     }
 
     private final ChromeDriver driver;
-    private Hands hands = Hands.MOUSE;
+    private InputDevice inputDevice = InputDevice.MOUSE;
 
     /** Skips the test on a machine without Chromium, but not in CI. */
     public Browser() {
         ChromeOptions options =
                 new ChromeOptions()
-                        .setBinary(onPath("chromium"))
+                        .setBinary(findOnPath("chromium"))
                         .addArguments(
                                 "--headless",
                                 "--disable-gpu",
@@ -78,25 +78,27 @@ public final class Browser implements AutoCloseable {
         driver =
                 new ChromeDriver(
                         new ChromeDriverService.Builder()
-                                .usingDriverExecutable(onPath("chromedriver"))
+                                .usingDriverExecutable(findOnPath("chromedriver"))
                                 .build(),
                         options);
-        screen(WIDE, 800, "light");
+        emulateScreen(DESKTOP_WIDTH, 800, "light");
     }
 
-    public static File onPath(String program) {
-        Optional<File> found =
+    public static File findOnPath(String program) {
+        Optional<File> executable =
                 Pattern.compile(File.pathSeparator)
                         .splitAsStream(Objects.requireNonNull(System.getenv("PATH")))
                         .map(directory -> new File(directory, program))
                         .filter(File::canExecute)
                         .findFirst();
-        assumeTrue(found.isPresent() || System.getenv("CI") != null, program + " is not installed");
-        return found.orElseThrow();
+        assumeTrue(
+                executable.isPresent() || System.getenv("CI") != null,
+                program + " is not installed");
+        return executable.orElseThrow();
     }
 
-    public void use(Hands given) {
-        hands = given;
+    public void use(InputDevice device) {
+        inputDevice = device;
     }
 
     /** Loads a page again. */
@@ -105,28 +107,30 @@ public final class Browser implements AutoCloseable {
         driver.get(url);
     }
 
-    public @Nullable Object run(String script, Object... arguments) {
+    public @Nullable Object runScript(String script, Object... arguments) {
         return driver.executeScript(script, arguments);
     }
 
     /** Waits until a control of this name is there and enabled. */
-    public WebElement control(String name) {
-        await("there is a control '" + name + "'", () -> run(FIND, name) != null);
-        return (WebElement) Objects.requireNonNull(run(FIND, name));
+    public WebElement awaitControl(String name) {
+        await(
+                "there is a control '" + name + "'",
+                () -> runScript(FIND_CONTROL_SCRIPT, name) != null);
+        return (WebElement) Objects.requireNonNull(runScript(FIND_CONTROL_SCRIPT, name));
     }
 
-    public boolean offers(String name) {
-        return run(FIND, name) != null;
+    public boolean hasControl(String name) {
+        return runScript(FIND_CONTROL_SCRIPT, name) != null;
     }
 
     private void tabTo(WebElement control) {
         for (int tabs = 0; !control.equals(driver.switchTo().activeElement()); tabs++) {
             assertThat(tabs).as("tabs to reach a control").isLessThan(MAX_TABS);
-            keys(Keys.TAB);
+            sendKeys(Keys.TAB);
         }
     }
 
-    void keys(CharSequence... keys) {
+    void sendKeys(CharSequence... keys) {
         new Actions(driver).sendKeys(keys).perform();
     }
 
@@ -134,20 +138,20 @@ public final class Browser implements AutoCloseable {
         await(
                 "'" + name + "' is pressed",
                 () -> {
-                    WebElement control = control(name);
-                    if (hands == Hands.MOUSE) {
+                    WebElement control = awaitControl(name);
+                    if (inputDevice == InputDevice.MOUSE) {
                         control.click();
                     } else {
                         tabTo(control);
-                        keys(control.getTagName().equals("input") ? Keys.SPACE : Keys.ENTER);
+                        sendKeys(control.getTagName().equals("input") ? Keys.SPACE : Keys.ENTER);
                     }
                     return true;
                 });
     }
 
     public void type(String name, String text) {
-        WebElement control = control(name);
-        if (hands == Hands.MOUSE) {
+        WebElement control = awaitControl(name);
+        if (inputDevice == InputDevice.MOUSE) {
             control.click();
         } else {
             tabTo(control);
@@ -162,7 +166,7 @@ public final class Browser implements AutoCloseable {
 
     /** Chooses an option with the arrow keys. */
     public void choose(String name, String option) {
-        WebElement select = control(name);
+        WebElement select = awaitControl(name);
         await(
                 "there is an option '" + option + "'",
                 () -> select.getText().lines().anyMatch(option::equals));
@@ -173,7 +177,7 @@ public final class Browser implements AutoCloseable {
     }
 
     public void hover(String name) {
-        new Actions(driver).moveToElement(control(name)).perform();
+        new Actions(driver).moveToElement(awaitControl(name)).perform();
     }
 
     public void confirm() {
@@ -182,7 +186,8 @@ public final class Browser implements AutoCloseable {
 
     /** All that the page shows, with single blanks. */
     public String text() {
-        return String.valueOf(run("return document.body.innerText")).replaceAll("[\\s\\h]+", " ");
+        return String.valueOf(runScript("return document.body.innerText"))
+                .replaceAll("[\\s\\h]+", " ");
     }
 
     public String text(String selector) {
@@ -190,28 +195,29 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Waits until the page shows a match of the pattern. */
-    public void sees(String pattern) {
-        Pattern wanted = Pattern.compile(pattern);
-        await("the page shows " + pattern, () -> wanted.matcher(text()).find());
+    public void awaitText(String pattern) {
+        Pattern expected = Pattern.compile(pattern);
+        await("the page shows " + pattern, () -> expected.matcher(text()).find());
     }
 
-    private void await(String what, BooleanSupplier isSo) {
+    private void await(String description, BooleanSupplier condition) {
         try {
             PartitionableCluster.await(
-                    what,
+                    description,
                     () -> {
                         try {
-                            return isSo.getAsBoolean();
+                            return condition.getAsBoolean();
                         } catch (StaleElementReferenceException _) {
                             return false;
                         }
                     });
         } catch (AssertionError e) {
-            throw new AssertionError("never: " + what + "; it shows: " + text() + complaints(), e);
+            throw new AssertionError(
+                    "never: " + description + "; it shows: " + text() + consoleErrors(), e);
         }
     }
 
-    private void screen(int width, int height, String scheme) {
+    private void emulateScreen(int width, int height, String scheme) {
         driver.executeCdpCommand(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
@@ -226,28 +232,29 @@ public final class Browser implements AutoCloseable {
      * Holds what is shown against the rules of accessibility, wide and light, and dark on a phone,
      * and takes pictures of both.
      */
-    public void inspect(String name) throws IOException {
-        screen(PHONE, 740, "dark");
-        assertThat(run("return document.documentElement.scrollWidth <= innerWidth"))
+    public void assertAccessible(String name) throws IOException {
+        emulateScreen(PHONE_WIDTH, 740, "dark");
+        assertThat(runScript("return document.documentElement.scrollWidth <= innerWidth"))
                 .as(name + " fits a phone")
                 .isEqualTo(true);
         audit(name + "-phone");
         fitPage(1_250);
         audit(name);
-        screen(WIDE, 800, "light");
+        emulateScreen(DESKTOP_WIDTH, 800, "light");
     }
 
     /** Saves the whole page as a screenshot of the manual. */
-    public void illustrate(String name) throws IOException {
+    public void saveDocsScreenshot(String name) throws IOException {
         fitPage(2_000);
-        run("document.activeElement.blur(); scrollTo(0, 0)");
+        runScript("document.activeElement.blur(); scrollTo(0, 0)");
         save(ROOT.resolve("docs/console").resolve(name + ".png"));
     }
 
     private void fitPage(int maxHeight) {
-        screen(WIDE, 400, "light");
-        Object height = Objects.requireNonNull(run("return document.documentElement.scrollHeight"));
-        screen(WIDE, Math.clamp((Long) height, 560, maxHeight), "light");
+        emulateScreen(DESKTOP_WIDTH, 400, "light");
+        Object height =
+                Objects.requireNonNull(runScript("return document.documentElement.scrollHeight"));
+        emulateScreen(DESKTOP_WIDTH, Math.clamp((Long) height, 560, maxHeight), "light");
     }
 
     private void save(Path picture) throws IOException {
@@ -258,8 +265,8 @@ public final class Browser implements AutoCloseable {
     private void audit(String name) throws IOException {
         save(Path.of("target", "console", name + ".png"));
         if (Files.exists(AXE) || System.getenv("CI") != null) {
-            if (run("return window.axe && 1") == null) {
-                run(Files.readString(AXE));
+            if (runScript("return window.axe && 1") == null) {
+                runScript(Files.readString(AXE));
             }
             assertThat(
                             driver.executeAsyncScript(
@@ -273,7 +280,7 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Exceptions and breaches of the content security policy since the last call. */
-    public List<String> complaints() {
+    public List<String> consoleErrors() {
         return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
                 .map(LogEntry::getMessage)
                 .filter(message -> !message.contains("Failed to load resource"))

@@ -39,15 +39,15 @@ public final class NodeUnderTest implements AutoCloseable {
             new AtomicInteger((int) (System.nanoTime() / 1_000 % PORTS));
 
     private final Process process;
-    private final Path errors;
+    private final Path stderrFile;
     private final BufferedReader out;
     private final String arguments;
     private boolean isLogCopied;
 
-    private NodeUnderTest(Process process, Path errors, String arguments) {
+    private NodeUnderTest(Process process, Path stderrFile, String arguments) {
         this.arguments = arguments;
         this.process = process;
-        this.errors = errors;
+        this.stderrFile = stderrFile;
         this.out = process.inputReader(StandardCharsets.UTF_8);
     }
 
@@ -66,19 +66,19 @@ public final class NodeUnderTest implements AutoCloseable {
             List<String> javaOptions,
             Map<String, String> variables,
             String... arguments) {
-        List<String> command = new ArrayList<>(ArchivedClasses.java());
+        List<String> command = new ArrayList<>(ArchivedClasses.javaCommand());
         command.addAll(javaOptions);
         command.add("coterie.cli.Main");
         command.addAll(List.of(arguments));
         try {
-            Path errors = Files.createTempFile(directory, "stderr", ".txt");
+            Path stderrFile = Files.createTempFile(directory, "stderr", ".txt");
             ProcessBuilder builder = new ProcessBuilder(command);
             builder.environment().putAll(variables);
             Process process =
-                    builder.redirectError(errors.toFile())
+                    builder.redirectError(stderrFile.toFile())
                             .redirectInput(new File("/dev/null"))
                             .start();
-            return new NodeUnderTest(process, errors, String.join(" ", arguments));
+            return new NodeUnderTest(process, stderrFile, String.join(" ", arguments));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -101,33 +101,33 @@ public final class NodeUnderTest implements AutoCloseable {
     private static boolean isFree(int port) {
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             return socket.isBound();
-        } catch (IOException taken) {
+        } catch (IOException inUse) {
             return false;
         }
     }
 
     /** The next line on its standard output. */
-    public String line() {
+    public String nextLine() {
         try {
             return CompletableFuture.supplyAsync(this::readLine)
                     .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (Exception e) {
-            throw new IllegalStateException("no line came; on standard error: " + errors(), e);
+            throw new IllegalStateException("no line came; on standard error: " + stderr(), e);
         }
     }
 
     private String readLine() {
         try {
             String line = out.readLine();
-            return line == null ? "(end of output) " + errors() : line;
+            return line == null ? "(end of output) " + stderr() : line;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    public String errors() {
+    public String stderr() {
         try {
-            return Files.readString(errors);
+            return Files.readString(stderrFile);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -178,14 +178,14 @@ public final class NodeUnderTest implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw new IllegalStateException("the process did not end; on standard error: " + errors());
+        throw new IllegalStateException("the process did not end; on standard error: " + stderr());
     }
 
     /** Adds the log to the test's own, which is printed if the test fails. */
     private void copyLog() {
-        if (!isLogCopied && Files.exists(errors)) {
+        if (!isLogCopied && Files.exists(stderrFile)) {
             isLogCopied = true;
-            System.err.println("--- coterie " + arguments + "\n" + errors());
+            System.err.println("--- coterie " + arguments + "\n" + stderr());
         }
     }
 

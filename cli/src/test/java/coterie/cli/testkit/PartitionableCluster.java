@@ -26,18 +26,18 @@ public final class PartitionableCluster implements AutoCloseable {
     private static final String SHARDS = "2";
 
     private static final long TIMEOUT_MILLIS = 120_000;
-    private static final long BETWEEN_LOOKS_MILLIS = 100;
+    private static final long POLL_MILLIS = 100;
 
     private final Path directory;
     private final int initialMembers;
     private final List<String> settings;
-    private final List<Integer> http;
-    private final List<Integer> peers;
-    private final CuttableLink[] links;
+    private final List<Integer> httpPorts;
+    private final List<Integer> peerPorts;
+    private final PartitionProxy[] proxies;
     private final @Nullable NodeUnderTest[] running;
     private final Map<Integer, String> classPaths = new TreeMap<>();
-    private final Map<Integer, List<String>> ownFlags = new TreeMap<>();
-    private volatile int cutAfter;
+    private final Map<Integer, List<String>> nodeFlags = new TreeMap<>();
+    private volatile int splitIndex;
 
     /**
      * @param settings flags for each node
@@ -56,12 +56,15 @@ public final class PartitionableCluster implements AutoCloseable {
         this.settings = new ArrayList<>(List.of("--storage.shards", SHARDS));
         this.settings.addAll(List.of(settings));
         List<Integer> ports = NodeUnderTest.freePorts(2 * nodes);
-        this.http = ports.subList(0, nodes);
-        this.peers = ports.subList(nodes, 2 * nodes);
+        this.httpPorts = ports.subList(0, nodes);
+        this.peerPorts = ports.subList(nodes, 2 * nodes);
         this.running = new NodeUnderTest[nodes];
-        this.links = new CuttableLink[nodes];
+        this.proxies = new PartitionProxy[nodes];
         Arrays.setAll(
-                links, to -> new CuttableLink(peers.get(to), from -> isCut(number(from), to)));
+                proxies,
+                to ->
+                        new PartitionProxy(
+                                peerPorts.get(to), from -> isPartitioned(nodeIndex(from), to)));
     }
 
     /**
@@ -69,7 +72,7 @@ public final class PartitionableCluster implements AutoCloseable {
      *
      * @param classPath of them, or null for these again
      */
-    public void runs(int node, @Nullable String classPath) {
+    public void setClassPath(int node, @Nullable String classPath) {
         if (classPath == null) {
             classPaths.remove(node);
         } else {
@@ -78,23 +81,23 @@ public final class PartitionableCluster implements AutoCloseable {
     }
 
     /** From its next start on the node has these flags besides those of all. */
-    public void tells(int node, String... flags) {
-        ownFlags.put(node, List.of(flags));
+    public void setFlags(int node, String... flags) {
+        nodeFlags.put(node, List.of(flags));
     }
 
-    private static int number(String id) {
+    private static int nodeIndex(String id) {
         return Integer.parseInt(id.substring(1)) - 1;
     }
 
-    private boolean isCut(int from, int to) {
-        return (from < cutAfter) != (to < cutAfter);
+    private boolean isPartitioned(int from, int to) {
+        return (from < splitIndex) != (to < splitIndex);
     }
 
     public static String id(int node) {
         return "n" + (node + 1);
     }
 
-    public Path data(int node) {
+    public Path dataDirectory(int node) {
         return directory.resolve(id(node));
     }
 
@@ -122,48 +125,48 @@ public final class PartitionableCluster implements AutoCloseable {
     public void launch(int node) {
         List<String> cluster = new ArrayList<>();
         for (int to = 0; to < initialMembers; to++) {
-            cluster.add(id(to) + "=" + peer(to));
+            cluster.add(id(to) + "=" + peerAddress(to));
         }
         running[node] = launch(id(node), node, "--cluster", String.join(",", cluster));
     }
 
     /** Where the others find the node. */
-    public String peer(int node) {
-        return "127.0.0.1:" + links[node].port();
+    public String peerAddress(int node) {
+        return "127.0.0.1:" + proxies[node].port();
     }
 
     /** Has a node join through another; it may yet be rejected. */
-    public NodeUnderTest join(int node, int through, String... flags) {
-        return joinAs(id(node), node, through, flags);
+    public NodeUnderTest join(int node, int contact, String... flags) {
+        return joinAs(id(node), node, contact, flags);
     }
 
     /** The same under another name. */
-    public NodeUnderTest joinAs(String id, int node, int through, String... flags) {
-        List<String> how = new ArrayList<>(List.of("--advertise-peer", peer(node)));
+    public NodeUnderTest joinAs(String id, int node, int contact, String... flags) {
+        List<String> options = new ArrayList<>(List.of("--advertise-peer", peerAddress(node)));
         // A link knows members by their handshakes, and does not bring requests.
-        how.addAll(List.of("--join", "127.0.0.1:" + peers.get(through)));
-        how.addAll(List.of(flags));
-        NodeUnderTest process = launch(id, node, how.toArray(new String[0]));
+        options.addAll(List.of("--join", "127.0.0.1:" + peerPorts.get(contact)));
+        options.addAll(List.of(flags));
+        NodeUnderTest process = launch(id, node, options.toArray(new String[0]));
         running[node] = process;
         return process;
     }
 
-    private NodeUnderTest launch(String id, int node, String... how) {
+    private NodeUnderTest launch(String id, int node, String... options) {
         List<String> arguments = new ArrayList<>(List.of("serve", "--id", id));
-        arguments.addAll(List.of("--data", data(node).toString()));
-        arguments.addAll(List.of("--http", "127.0.0.1:" + http.get(node)));
-        arguments.addAll(List.of("--peer", "127.0.0.1:" + peers.get(node)));
-        arguments.addAll(List.of(how));
+        arguments.addAll(List.of("--data", dataDirectory(node).toString()));
+        arguments.addAll(List.of("--http", "127.0.0.1:" + httpPorts.get(node)));
+        arguments.addAll(List.of("--peer", "127.0.0.1:" + peerPorts.get(node)));
+        arguments.addAll(List.of(options));
         arguments.addAll(settings);
-        arguments.addAll(ownFlags.getOrDefault(node, List.of()));
+        arguments.addAll(nodeFlags.getOrDefault(node, List.of()));
         String classPath = classPaths.get(node);
-        List<String> java = classPath == null ? List.of() : List.of("-cp", classPath);
-        return NodeUnderTest.start(directory, java, arguments.toArray(new String[0]));
+        List<String> javaOptions = classPath == null ? List.of() : List.of("-cp", classPath);
+        return NodeUnderTest.start(directory, javaOptions, arguments.toArray(new String[0]));
     }
 
     private void awaitServing(int node) {
         NodeUnderTest process = running[node];
-        assertThat(process == null ? "" : process.line()).startsWith("ready ");
+        assertThat(process == null ? "" : process.nextLine()).startsWith("ready ");
     }
 
     /** As {@code kill -9}. */
@@ -177,7 +180,7 @@ public final class PartitionableCluster implements AutoCloseable {
 
     /** Deletes all that a killed node has. */
     public void wipe(int node) {
-        try (Stream<Path> files = Files.walk(data(node))) {
+        try (Stream<Path> files = Files.walk(dataDirectory(node))) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -187,18 +190,18 @@ public final class PartitionableCluster implements AutoCloseable {
     }
 
     /** Cuts the first nodes off from the rest. */
-    public void cutAfter(int first) {
-        cutAfter = first;
-        Stream.of(links).forEach(CuttableLink::cut);
+    public void isolateFirstNodes(int count) {
+        splitIndex = count;
+        Stream.of(proxies).forEach(PartitionProxy::closeBlockedConnections);
     }
 
-    /** Brings together what {@link #cutAfter} cut. */
+    /** Brings together what {@link #isolateFirstNodes} cut. */
     public void heal() {
-        cutAfter = 0;
+        splitIndex = 0;
     }
 
     public String url(int node) {
-        return "http://127.0.0.1:" + http.get(node);
+        return "http://127.0.0.1:" + httpPorts.get(node);
     }
 
     public ApiClient client(int node) {
@@ -206,13 +209,13 @@ public final class PartitionableCluster implements AutoCloseable {
     }
 
     /** A document that the node gives. */
-    public JsonNode document(int node, String path) {
-        return ResponseJson.parse(client(node).get(path).successful().body());
+    public JsonNode getJson(int node, String path) {
+        return ResponseJson.parse(client(node).get(path).requireSuccess().body());
     }
 
     /** Whether one node holds the other for reachable. */
-    public boolean reaches(int node, int other) {
-        return document(node, "/v1/cluster")
+    public boolean considersReachable(int node, int other) {
+        return getJson(node, "/v1/cluster")
                 .path("members")
                 .path(other)
                 .path("reachable")
@@ -220,12 +223,12 @@ public final class PartitionableCluster implements AutoCloseable {
     }
 
     /** Waits until it is so. Fails after a time that no sound cluster needs. */
-    public static void await(String what, BooleanSupplier isSo) {
+    public static void await(String description, BooleanSupplier condition) {
         long deadline = System.nanoTime() + TIMEOUT_MILLIS * 1_000_000;
-        while (!isSo.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("waiting until " + what).isLessThan(deadline);
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime()).as("waiting until " + description).isLessThan(deadline);
             try {
-                Thread.sleep(BETWEEN_LOOKS_MILLIS);
+                Thread.sleep(POLL_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException(e);
@@ -238,6 +241,6 @@ public final class PartitionableCluster implements AutoCloseable {
         for (int node = 0; node < running.length; node++) {
             kill(node);
         }
-        Stream.of(links).forEach(CuttableLink::close);
+        Stream.of(proxies).forEach(PartitionProxy::close);
     }
 }

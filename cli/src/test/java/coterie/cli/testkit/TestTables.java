@@ -22,17 +22,17 @@ public final class TestTables {
                 """
                         .formatted(name));
         for (int i = 0; i < items; i++) {
-            client.call("PutItem", "{\"TableName\":\"" + name + "\"," + line(i).substring(1));
+            client.call("PutItem", "{\"TableName\":\"" + name + "\"," + exportLine(i).substring(1));
         }
     }
 
     /** An item as a line of an export. */
-    public static String line(int number) {
+    public static String exportLine(int number) {
         return "{\"Item\":{\"p\":{\"N\":\"" + number + "\"},\"g\":{\"S\":\"café\"}}}\n";
     }
 
     /** Counts through the index, which needs both the entries and the items. */
-    public static int count(ApiClient api, String name) {
+    public static int countItems(ApiClient api, String name) {
         return new DynamoClient(api)
                 .call("Scan", DynamoClient.object().put("TableName", name).put("IndexName", "by-g"))
                 .path("Count")

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
-import coterie.cli.testkit.Load;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.TestTables;
+import coterie.cli.testkit.VerifyLoad;
 import coterie.client.Bucket;
 import coterie.client.Codec;
 import coterie.client.Coterie;
@@ -42,13 +42,13 @@ class BackupTest {
 
     @TempDir private Path directory;
 
-    private static Bucket<String> values(Coterie client) {
+    private static Bucket<String> ordinaryBucket(Coterie client) {
         return client.with("Coterie-W", "all").bucket("b", Codec.TEXT, String::concat);
     }
 
-    private static void fill(Coterie client) {
+    private static void writeTestValues(Coterie client) {
         for (int i = 0; i < KEYS; i++) {
-            values(client).add("k" + i, "v" + i).join();
+            ordinaryBucket(client).add("k" + i, "v" + i).join();
             client.strongBucket("b", Codec.TEXT).put("k" + i, "s" + i).join();
         }
         client.send(
@@ -58,50 +58,55 @@ class BackupTest {
                 .successful();
     }
 
-    private static void assertFilled(ClusterHere cluster) {
+    private static void assertTestValuesPresent(EmbeddedCluster cluster) {
         Coterie client = cluster.client();
         for (int i = 0; i < KEYS; i++) {
-            assertThat(values(client.with("Coterie-Quorum", "strict")).get("k" + i).join().value())
+            assertThat(
+                            ordinaryBucket(client.with("Coterie-Quorum", "strict"))
+                                    .get("k" + i)
+                                    .join()
+                                    .value())
                     .contains("v" + i);
             assertThat(
                             client.strongBucket("b", Codec.TEXT)
-                                    .update("k" + i, was -> was.orElseThrow() + "!")
+                                    .update("k" + i, previous -> previous.orElseThrow() + "!")
                                     .join()
                                     .value())
                     .contains("s" + i + "!");
         }
-        assertThat(cluster.api(0).properties("own").path("n").asInt()).isEqualTo(2);
+        assertThat(cluster.api(0).bucketProperties("own").path("n").asInt()).isEqualTo(2);
     }
 
-    private Path backUp(ClusterHere cluster, int node) {
+    private Path backUp(EmbeddedCluster cluster, int node) {
         Path file = directory.resolve(node + ".zip");
-        cluster.run(node, "backup", file).printed();
+        cluster.run(node, "backup", file).assertSuccess();
         return file;
     }
 
-    private void lose(ClusterHere cluster) throws IOException {
+    private void killN3AndRemoveItsDirectory(EmbeddedCluster cluster) throws IOException {
         cluster.kill(2);
         Files.move(directory.resolve("n3"), directory.resolve("lost"));
         await(
                 "n3 is out of reach",
                 () ->
                         !cluster.api(0)
-                                .document("/v1/cluster")
+                                .getJson("/v1/cluster")
                                 .at("/members/2/reachable")
                                 .asBoolean());
     }
 
-    private static SettingSources quick() {
+    private static SettingSources fastProbes() {
         return new SettingSources().flag(Setting.PROBE_INTERVAL, "200ms");
     }
 
     @Test
-    void aNodeComesBackFromABackupUnderLoadAndBreaksNoPromise() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId()) {
-            fill(cluster.client());
+    void nodeRestoredUnderLoadViolatesNoGuarantee() throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 3, fastProbes()).awaitClusterId()) {
+            writeTestValues(cluster.client());
             Canary canary = new Canary(cluster.client(), "canary", true);
-            try (Load load = new Load(canary)) {
-                load.proceed();
+            try (VerifyLoad load = new VerifyLoad(canary)) {
+                load.awaitProgress();
                 Path file = backUp(cluster, 2);
                 assertThat(
                                 cluster.run(
@@ -112,22 +117,22 @@ class BackupTest {
                                                 directory.resolve("early"))
                                         .err())
                         .contains("n3 is running");
-                load.proceed();
-                lose(cluster);
+                load.awaitProgress();
+                killN3AndRemoveItsDirectory(cluster);
                 assertThat(
                                 cluster.run(0, "restore", file, "--data", directory.resolve("lost"))
                                         .err())
                         .contains("not empty");
-                cluster.run(0, "restore", file, "--data", directory.resolve("n3")).printed();
+                cluster.run(0, "restore", file, "--data", directory.resolve("n3")).assertSuccess();
                 cluster.start(2);
-                load.proceed();
-                load.assertGood();
+                load.awaitProgress();
+                load.stopAndAssertPassed();
             }
             await(
                     "n3 has the strong keys",
                     () ->
                             cluster.api(2)
-                                            .document("/v1/node")
+                                            .getJson("/v1/node")
                                             .at("/strong/learningPartitions")
                                             .asInt(1)
                                     == 0);
@@ -138,27 +143,29 @@ class BackupTest {
     }
 
     @Test
-    void aBackupFromBeforeAForgottenDeletionIsRejected() throws Exception {
-        SettingSources forgetful =
-                quick().flag(Setting.HINTS_MAX_AGE, "1s")
+    void backupFromBeforePurgedDeleteIsRejected() throws Exception {
+        SettingSources fastPurge =
+                fastProbes()
+                        .flag(Setting.HINTS_MAX_AGE, "1s")
                         .flag(Setting.TOMBSTONES_MIN_AGE, "1100ms")
                         .flag(Setting.ANTI_ENTROPY_INTERVAL, "1s");
-        try (ClusterHere cluster = new ClusterHere(directory, 3, forgetful).withOwnId()) {
-            Versioned<String> written = values(cluster.client()).add("k", "v").join();
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 3, fastPurge).awaitClusterId()) {
+            Versioned<String> written = ordinaryBucket(cluster.client()).add("k", "v").join();
             Path before = Files.move(backUp(cluster, 2), directory.resolve("before.zip"));
-            values(cluster.client()).delete(written).join();
+            ordinaryBucket(cluster.client()).delete(written).join();
             await(
                     "the deletion is forgotten",
                     () ->
                             IntStream.range(0, 3)
                                     .allMatch(node ->
                                             cluster.api(node)
-                                                            .document("/v1/node")
+                                                            .getJson("/v1/node")
                                                             .at("/storage/keys")
                                                             .asInt()
                                                     == 0));
             Path after = backUp(cluster, 2);
-            lose(cluster);
+            killN3AndRemoveItsDirectory(cluster);
             for (int node : List.of(0, 1)) {
                 cluster.kill(node);
                 cluster.start(node);
@@ -172,43 +179,45 @@ class BackupTest {
                                     .contains("n3 is running"));
             assertThat(cluster.run(0, "restore", before, "--data", directory.resolve("n3")).err())
                     .contains("values would reappear");
-            cluster.run(0, "restore", after, "--data", directory.resolve("n3")).printed();
+            cluster.run(0, "restore", after, "--data", directory.resolve("n3")).assertSuccess();
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {3, 2})
-    void aWholeClusterComesBackElsewhereUnderANewIdFromSoManyBackups(int count) throws Exception {
+    void clusterIsRestoredWithNewIdFromAllOrMostBackups(int count) throws Exception {
         List<String> files = new ArrayList<>();
         JsonNode id;
-        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId()) {
-            fill(cluster.client());
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 3, fastProbes()).awaitClusterId()) {
+            writeTestValues(cluster.client());
             TestTables.create(cluster.api(0), "orders", 10);
-            id = cluster.api(0).document("/v1/cluster").path("cluster");
+            id = cluster.api(0).getJson("/v1/cluster").path("cluster");
             for (int node = 0; node < count; node++) {
                 files.add(backUp(cluster, node).toString());
             }
         }
         for (String node : List.of("n1", "n2", "n3")) {
             Collections.rotate(files, 1);
-            restoreWhole(node, files).printed();
+            restoreWholeCluster(node, files).assertSuccess();
         }
-        try (LockedDirectory old = LockedDirectory.claim(directory.resolve("n1"));
-                LockedDirectory fromScratch = LockedDirectory.claim(directory.resolve("anew/n1"))) {
-            assertThat(fromScratch.cluster())
+        try (LockedDirectory old = LockedDirectory.acquire(directory.resolve("n1"));
+                LockedDirectory restored = LockedDirectory.acquire(directory.resolve("anew/n1"))) {
+            assertThat(restored.cluster())
                     .as("by which no founder of the old list is let in")
                     .isNotEqualTo(old.cluster());
         }
 
-        try (ClusterHere cluster = new ClusterHere(directory.resolve("anew"), 3, quick())) {
-            assertFilled(cluster);
-            assertThat(TestTables.count(cluster.api(1), "orders")).isEqualTo(10);
-            assertThat(cluster.api(0).document("/v1/cluster").path("cluster")).isNotEqualTo(id);
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory.resolve("anew"), 3, fastProbes())) {
+            assertTestValuesPresent(cluster);
+            assertThat(TestTables.countItems(cluster.api(1), "orders")).isEqualTo(10);
+            assertThat(cluster.api(0).getJson("/v1/cluster").path("cluster")).isNotEqualTo(id);
         }
     }
 
-    private Ended restoreWhole(String node, List<String> files) {
-        return Ended.of(
+    private CliResult restoreWholeCluster(String node, List<String> files) {
+        return CliResult.run(
                 Stream.concat(
                                 Stream.of(
                                         "restore",
@@ -220,20 +229,25 @@ class BackupTest {
     }
 
     @Test
-    void aDamagedBackupLeavesNoDirectoryAndAFailedOneNoFile() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(directory, 1, quick()).withOwnId()) {
-            fill(cluster.client());
+    void failedBackupKeepsOldFileAndCorruptBackupCreatesNoDirectory() throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 1, fastProbes()).awaitClusterId()) {
+            writeTestValues(cluster.client());
             Path file = backUp(cluster, 0);
-            byte[] whole = Files.readAllBytes(file);
+            byte[] complete = Files.readAllBytes(file);
             cluster.kill(0);
             assertThat(cluster.run(0, "backup", file).status()).isEqualTo(1);
-            assertThat(file).hasBinaryContent(whole);
+            assertThat(file).hasBinaryContent(complete);
             assertThat(directory).isDirectoryNotContaining("glob:**.part");
 
-            byte[] flipped = whole.clone();
-            flipped[whole.length - 500] ^= 1;
-            for (byte[] damaged : List.of(flipped, Arrays.copyOf(whole, whole.length - 30))) {
-                assertThat(restoreWhole("n1", List.of(Files.write(file, damaged).toString())).err())
+            byte[] flipped = complete.clone();
+            flipped[complete.length - 500] ^= 1;
+            for (byte[] corrupt : List.of(flipped, Arrays.copyOf(complete, complete.length - 30))) {
+                assertThat(
+                                restoreWholeCluster(
+                                                "n1",
+                                                List.of(Files.write(file, corrupt).toString()))
+                                        .err())
                         .contains("is not a complete backup");
                 assertThat(directory.resolve("anew")).doesNotExist();
             }
@@ -241,23 +255,25 @@ class BackupTest {
     }
 
     @Test
-    void aWholeClusterIsExportedAndImportedThoughBothAreBrokenOff() throws Exception {
+    void interruptedExportAllAndImportAllResume() throws Exception {
         Path dump = directory.resolve("dump");
-        try (ClusterHere from = new ClusterHere(directory, 3, quick()).withOwnId();
-                ClusterHere to =
-                        new ClusterHere(directory.resolve("other"), 1, quick()).withOwnId()) {
-            fill(from.client());
+        try (EmbeddedCluster from =
+                        new EmbeddedCluster(directory, 3, fastProbes()).awaitClusterId();
+                EmbeddedCluster to =
+                        new EmbeddedCluster(directory.resolve("other"), 1, fastProbes())
+                                .awaitClusterId()) {
+            writeTestValues(from.client());
             assertThat(from.run(0, "export-all", dump).err()).contains("[2/2] strong b");
-            ExportIndex export = Objects.requireNonNull(ExportIndex.in(dump));
-            String whole = Files.readString(export.file(dump, 0));
-            int firstLine = whole.indexOf('\n') + 1;
+            ExportIndex export = Objects.requireNonNull(ExportIndex.load(dump));
+            String complete = Files.readString(export.file(dump, 0));
+            int firstLine = complete.indexOf('\n') + 1;
             export.save(dump, 0, "k0", firstLine);
-            Files.writeString(export.file(dump, 0), whole.substring(0, firstLine + 9));
+            Files.writeString(export.file(dump, 0), complete.substring(0, firstLine + 9));
             assertThat(to.run(0, "import-all", dump).err())
                     .contains("does not contain a finished export");
             assertThat(to.run(0, "export-all", dump).err()).contains("another cluster");
-            from.run(1, "export-all", dump).printed();
-            assertThat(export.file(dump, 0)).hasContent(whole);
+            from.run(1, "export-all", dump).assertSuccess();
+            assertThat(export.file(dump, 0)).hasContent(complete);
 
             String strong = Files.readString(export.file(dump, 1));
             Files.writeString(export.file(dump, 1), strong.substring(0, strong.indexOf('\n') + 1));
@@ -266,20 +282,21 @@ class BackupTest {
             assertThat(to.run(0, "import-all", dump).err())
                     .contains("[2/2]", "imported all")
                     .doesNotContain("[1/2]");
-            assertFilled(to);
+            assertTestValuesPresent(to);
         }
     }
 
     @Test
-    void anExportHasKeysOfASingleCopyAndNamesAnIndexThatIsNotItsOwn() throws Exception {
+    void exportIncludesSingleReplicaKeysAndImportRejectsInvalidIndex() throws Exception {
         Path dump = directory.resolve("dump");
-        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId()) {
-            Bucket<String> single = values(cluster.client().with("Coterie-N", "1"));
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 3, fastProbes()).awaitClusterId()) {
+            Bucket<String> single = ordinaryBucket(cluster.client().with("Coterie-N", "1"));
             IntStream.range(0, KEYS).forEach(i -> single.add("k" + i, "v").join());
 
-            cluster.run(0, "export-all", dump).printed();
+            cluster.run(0, "export-all", dump).assertSuccess();
 
-            ExportIndex export = Objects.requireNonNull(ExportIndex.in(dump));
+            ExportIndex export = Objects.requireNonNull(ExportIndex.load(dump));
             assertThat(Files.readAllLines(export.file(dump, 0))).hasSize(KEYS);
             Files.writeString(dump.resolve("export.json"), "{}");
             assertThat(cluster.run(0, "import-all", dump).err())
@@ -288,24 +305,34 @@ class BackupTest {
     }
 
     @Test
-    void backupsThatDoNotBelongThereAreRejected() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId();
-                ClusterHere other =
-                        new ClusterHere(directory.resolve("other"), 1, quick()).withOwnId()) {
-            String own = backUp(cluster, 2).toString();
+    void duplicateForeignAndOutdatedBackupsAreRejected() throws Exception {
+        try (EmbeddedCluster cluster =
+                        new EmbeddedCluster(directory, 3, fastProbes()).awaitClusterId();
+                EmbeddedCluster other =
+                        new EmbeddedCluster(directory.resolve("other"), 1, fastProbes())
+                                .awaitClusterId()) {
+            String ownBackup = backUp(cluster, 2).toString();
             String foreign = backUp(other, 0).toString();
-            assertThat(restoreWhole("n3", List.of(own, own)).err()).contains("of the same node");
-            assertThat(restoreWhole("n3", List.of(own, foreign)).err())
+            assertThat(restoreWholeCluster("n3", List.of(ownBackup, ownBackup)).err())
+                    .contains("of the same node");
+            assertThat(restoreWholeCluster("n3", List.of(ownBackup, foreign)).err())
                     .contains("different clusters or rings");
-            lose(cluster);
-            String token = cluster.run(0, "token", "create", "root", "--role=admin").printed();
+            killN3AndRemoveItsDirectory(cluster);
+            String token =
+                    cluster.run(0, "token", "create", "root", "--role=admin").assertSuccess();
             String root = "--token-file=" + Files.writeString(directory.resolve("token"), token);
 
             assertThat(
-                            cluster.run(0, "restore", own, "--data", directory.resolve("n3"), root)
+                            cluster.run(
+                                            0,
+                                            "restore",
+                                            ownBackup,
+                                            "--data",
+                                            directory.resolve("n3"),
+                                            root)
                                     .err())
                     .contains("predates the first access token");
-            assertThat(other.run(0, "restore", own, "--data", directory.resolve("n3")).err())
+            assertThat(other.run(0, "restore", ownBackup, "--data", directory.resolve("n3")).err())
                     .contains("another cluster");
             assertThat(directory.resolve("n3")).doesNotExist();
         }

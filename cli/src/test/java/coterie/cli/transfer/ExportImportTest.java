@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Settings;
 import coterie.ring.property.Gen;
@@ -65,8 +65,8 @@ class ExportImportTest {
                 new HostContext(
                         1,
                         "test",
-                        broken -> {
-                            throw new IllegalStateException(broken);
+                        error -> {
+                            throw new IllegalStateException(error);
                         });
         cluster =
                 new LocalCluster(
@@ -86,80 +86,82 @@ class ExportImportTest {
 
     /** A value with its type; without bytes a delete. */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    private record Written(String type, byte @Nullable [] bytes) {
+    private record TestValue(String type, byte @Nullable [] bytes) {
         @Override
         public String toString() {
             return type + " " + (bytes == null ? "deleted" : HexFormat.of().formatHex(bytes));
         }
 
-        static Written from(SplittableGenerator random) {
+        static TestValue from(SplittableGenerator random) {
             return switch (random.nextInt(8)) {
                 case 0, 1, 2 -> {
-                    Gen<String> blanks = Gen.texts(" \t\r\n", 0, 2);
-                    String around = random.nextBoolean() ? "" : blanks.from(random);
-                    String json = Gen.oneOf(JSON).from(random) + around;
-                    yield new Written(
+                    Gen<String> whitespace = Gen.texts(" \t\r\n", 0, 2);
+                    String trailing = random.nextBoolean() ? "" : whitespace.generate(random);
+                    String json = Gen.oneOf(JSON).generate(random) + trailing;
+                    yield new TestValue(
                             random.nextBoolean() ? "application/json" : "application/geo+json; v=1",
-                            (blanks.from(random) + json).getBytes(StandardCharsets.UTF_8));
+                            (whitespace.generate(random) + json).getBytes(StandardCharsets.UTF_8));
                 }
                 case 3, 4, 5 -> {
-                    Charset charset = Gen.oneOf(CHARSETS).from(random);
-                    String text = Gen.texts("az \r\n\"\\\u0000äß€漢字ん한😀", 0, 9).from(random);
-                    yield new Written(
+                    Charset charset = Gen.oneOf(CHARSETS).generate(random);
+                    String text = Gen.texts("az \r\n\"\\\u0000äß€漢字ん한😀", 0, 9).generate(random);
+                    yield new TestValue(
                             "text/plain; charset=" + charset.name(),
                             charset.canEncode()
                                     ? text.getBytes(charset)
-                                    : Gen.bytes(0, 9).from(random));
+                                    : Gen.bytes(0, 9).generate(random));
                 }
-                case 6 -> new Written("text/plain", Gen.bytes(0, 9).from(random));
-                default -> new Written("image/png", Gen.bytes(0, 99).from(random));
+                case 6 -> new TestValue("text/plain", Gen.bytes(0, 9).generate(random));
+                default -> new TestValue("image/png", Gen.bytes(0, 99).generate(random));
             };
         }
     }
 
     /** A key, and what is written to it side by side. */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    private record Entry(byte[] key, List<Written> values) {
+    private record Entry(byte[] key, List<TestValue> values) {
         @Override
         public String toString() {
             return HexFormat.of().formatHex(key) + " = " + values;
         }
 
         static Entry from(SplittableGenerator random) {
-            List<Written> values = new ArrayList<>(Gen.lists(Written::from, 1, 3).from(random));
+            List<TestValue> values =
+                    new ArrayList<>(Gen.lists(TestValue::from, 1, 3).generate(random));
             if (values.size() == 3) {
-                values.set(random.nextInt(3), new Written("", null));
+                values.set(random.nextInt(3), new TestValue("", null));
             }
-            return new Entry(Gen.bytes(1, 12).from(random), values);
+            return new Entry(Gen.bytes(1, 12).generate(random), values);
         }
 
         void write(String bucket) {
             String path = KeySpacePath.ORDINARY.path(bucket, key);
             Map<String, String> text = Map.of("Content-Type", "text/plain");
-            String before = client.request("PUT", path, text, new byte[0]).successful().context();
-            for (Written value : values) {
+            String context =
+                    client.request("PUT", path, text, new byte[0]).requireSuccess().context();
+            for (TestValue value : values) {
                 Map<String, String> headers =
                         Map.of(
                                 "Content-Type",
                                 value.type(),
                                 "Coterie-Context",
-                                String.valueOf(before));
+                                String.valueOf(context));
                 String method = value.bytes() == null ? "DELETE" : "PUT";
-                client.request(method, path, headers, value.bytes()).successful();
+                client.request(method, path, headers, value.bytes()).requireSuccess();
             }
         }
     }
 
-    private static Ended run(String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.add("--url");
-        all.add(cluster.urls().getFirst());
-        return Ended.of(all.toArray(String[]::new));
+    private static CliResult run(String... arguments) {
+        List<String> withUrl = new ArrayList<>(List.of(arguments));
+        withUrl.add("--url");
+        withUrl.add(cluster.urls().getFirst());
+        return CliResult.run(withUrl.toArray(String[]::new));
     }
 
     /** What a key holds, without what is new in each place. */
     private static List<String> siblings(String bucket, byte[] key) {
-        Map<String, String> headers = Map.of("Accept", ApiClient.OBJECT_DOCUMENT);
+        Map<String, String> headers = Map.of("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
         JsonNode document =
                 ResponseJson.parse(
                         client.request(
@@ -167,7 +169,7 @@ class ExportImportTest {
                                         KeySpacePath.ORDINARY.path(bucket, key),
                                         headers,
                                         null)
-                                .successful()
+                                .requireSuccess()
                                 .body());
         List<String> siblings = new ArrayList<>();
         for (JsonNode sibling : document.get("siblings")) {
@@ -178,7 +180,7 @@ class ExportImportTest {
     }
 
     @Test
-    void importingWhatWasExportedRestoresEveryKeyAndValueAndChangesNothingElse() {
+    void importOfExportRestoresEveryValueAndIsIdempotent() {
         Property.forAll(
                 120,
                 Gen.lists(Entry::from, 1, 8),
@@ -186,13 +188,13 @@ class ExportImportTest {
                     String from = "from" + examples.incrementAndGet();
                     String to = "to" + examples.get();
                     entries.forEach(entry -> entry.write(from));
-                    Ended exported = run("export", from);
+                    CliResult exported = run("export", from);
                     assertThat(exported.status()).as(exported.err()).isZero();
                     Path file = Files.writeString(directory.resolve(from), exported.out());
 
                     assertThat(run("import", from, file.toString()).err())
                             .contains(": 0 stored, " + exported.out().lines().count());
-                    Ended imported = run("import", to, file.toString());
+                    CliResult imported = run("import", to, file.toString());
                     assertThat(imported.status()).as(imported.err()).isZero();
                     for (Entry entry : entries) {
                         assertRestored(entry, from, to);

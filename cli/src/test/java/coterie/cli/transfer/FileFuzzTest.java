@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ProblemException;
-import coterie.cli.records.GzipMembers;
+import coterie.cli.records.ConcatenatedGzipInputStream;
 import coterie.cli.records.LookaheadReader;
 import coterie.cli.records.RecordReader;
 import coterie.config.InvalidSettingException;
@@ -32,19 +32,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("fuzzing")
 class FileFuzzTest {
 
-    private static void fuzzImport(@Nullable String keyField, String... sound) {
+    private static void fuzzImport(@Nullable String keyField, String... valid) {
         Fuzz.texts(
-                Stream.of(sound).map(text -> text.replace("'", "\"")).toList(),
+                Stream.of(valid).map(text -> text.replace("'", "\"")).toList(),
                 text -> {
                     RecordReader records =
                             RecordReader.of(
                                     new LookaheadReader(
                                             new ByteArrayInputStream(text.getBytes(ISO_8859_1))),
                                     keyField);
-                    for (RecordReader.Found found = records.next();
-                            found != null;
-                            found = records.next()) {
-                        ImportedLine.read(found.json(), found.line(), keyField);
+                    for (RecordReader.InputRecord record = records.next();
+                            record != null;
+                            record = records.next()) {
+                        ImportedLine.read(record.json(), record.line(), keyField);
                     }
                 },
                 ProblemException.class,
@@ -63,13 +63,13 @@ class FileFuzzTest {
 
     @Test
     void settingsAreReadOrRejected(@TempDir Path directory) throws IOException {
-        String sound =
+        String valid =
                 "id: n1\ndata: d\ncluster: {n1: '[::1]:9'}\npartitions: 8\nhints:\n  max-age: 1h\n  "
                         + "max-bytes: 2MiB\n  enabled: no\n";
         Path path = directory.resolve("node.yaml");
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
             Fuzz.texts(
-                    List.of(sound),
+                    List.of(valid),
                     text -> {
                         file.seek(0);
                         file.writeBytes(text);
@@ -83,7 +83,7 @@ class FileFuzzTest {
     }
 
     @Test
-    void packedFilesAreReadOrRejected() throws IOException {
+    void gzipFilesAreReadOrRejected() throws IOException {
         ByteArrayOutputStream members = new ByteArrayOutputStream();
         for (String text : List.of("id\n", "1\n".repeat(50))) {
             try (OutputStream member = new GZIPOutputStream(members)) {
@@ -93,25 +93,25 @@ class FileFuzzTest {
         Fuzz.bytes(
                 _ -> members.toByteArray(),
                 bytes -> {
-                    try (var packed =
-                            new GzipMembers(
+                    try (var gzip =
+                            new ConcatenatedGzipInputStream(
                                     new BufferedInputStream(new ByteArrayInputStream(bytes)))) {
-                        packed.transferTo(OutputStream.nullOutputStream());
+                        gzip.transferTo(OutputStream.nullOutputStream());
                     }
                 },
                 CharConversionException.class);
     }
 
     @Test
-    void anExportsIndexIsReadOrRejected() {
-        String sound =
+    void exportIndexIsReadOrRejected() {
+        String valid =
                 "{'cluster':'c','properties':{'b':{'n':2}},'parts':[{'bucket':'b','strong':true}],"
                         + "'lengths':[7],'after':null,'bytes':0}";
         Fuzz.bytes(
-                _ -> sound.replace("'", "\"").getBytes(ISO_8859_1),
+                _ -> valid.replace("'", "\"").getBytes(ISO_8859_1),
                 bytes -> {
                     ExportIndex export = ExportIndex.read(bytes, Path.of("index"));
-                    assertThat(export.done()).isBetween(0, export.parts().size());
+                    assertThat(export.finishedPartCount()).isBetween(0, export.parts().size());
                     export.parts().forEach(part -> assertThat(part.bucket()).isNotNull());
                 },
                 ProblemException.class);

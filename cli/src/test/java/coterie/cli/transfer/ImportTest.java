@@ -3,7 +3,7 @@ package coterie.cli.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
@@ -39,8 +39,8 @@ class ImportTest {
                 new HostContext(
                         1,
                         "test",
-                        broken -> {
-                            throw new IllegalStateException(broken);
+                        error -> {
+                            throw new IllegalStateException(error);
                         });
         cluster =
                 new LocalCluster(
@@ -60,63 +60,63 @@ class ImportTest {
         cluster.stop();
     }
 
-    private static Ended run(String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.add("--url");
-        all.add(cluster.urls().getFirst());
-        return Ended.of(all.toArray(String[]::new));
+    private static CliResult run(String... arguments) {
+        List<String> commandLine = new ArrayList<>(List.of(arguments));
+        commandLine.add("--url");
+        commandLine.add(cluster.urls().getFirst());
+        return CliResult.run(commandLine.toArray(String[]::new));
     }
 
-    private static Ended imported(String bucket, String text, String... options)
+    private static CliResult importText(String bucket, String text, String... options)
             throws IOException {
         Path file = Files.writeString(directory.resolve(bucket), text);
-        List<String> all = new ArrayList<>(List.of("import", bucket, file.toString()));
-        all.addAll(List.of(options));
-        return run(all.toArray(String[]::new));
+        List<String> commandLine = new ArrayList<>(List.of("import", bucket, file.toString()));
+        commandLine.addAll(List.of(options));
+        return run(commandLine.toArray(String[]::new));
     }
 
-    private static String got(String bucket, String key) {
+    private static String get(String bucket, String key) {
         return run("get", bucket, key).out();
     }
 
     @Test
-    void aKeyIsTheCharactersOfAFieldHoweverDeepItLies() throws IOException {
+    void keyIsTextOfNestedOrDottedField() throws IOException {
         String objects =
                 """
                 {"_id":{"$oid":"65a"},"a.b":1.10}
                 {"_id":{"$oid":5e3},"a.b":"x","a":{"b":"y"}}
                 """;
-        assertThat(imported("deep", objects, "--key-field", "_id.$oid").status()).isZero();
+        assertThat(importText("deep", objects, "--key-field", "_id.$oid").status()).isZero();
         assertThat(run("keys", "deep").out()).isEqualTo("5e3\n65a\n");
-        assertThat(imported("dotted", objects, "--key-field", "a.b").status()).isZero();
+        assertThat(importText("dotted", objects, "--key-field", "a.b").status()).isZero();
         assertThat(run("keys", "dotted").out()).isEqualTo("1.10\nx\n");
-        assertThat(imported("none", objects, "--key-field", "_id").err())
+        assertThat(importText("none", objects, "--key-field", "_id").err())
                 .contains("bad-line: line 1 has no field '_id'");
     }
 
     @Test
-    void ofLinesWithTheSameKeyTheLastOneWinsAndNoneBecomesASibling() throws IOException {
-        byte[] quick = "{\"r\":1,\"w\":1}".getBytes(StandardCharsets.UTF_8);
+    void lastLineForSameKeyWinsWithoutSiblings() throws IOException {
+        byte[] weakQuorums = "{\"r\":1,\"w\":1}".getBytes(StandardCharsets.UTF_8);
         new ApiClient(cluster.urls().getFirst())
                 .request(
                         "PUT",
                         "/v1/buckets/again",
                         Map.of("Content-Type", "application/json"),
-                        quick)
-                .successful();
+                        weakQuorums)
+                .requireSuccess();
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < 400; i++) {
             lines.append("{\"id\":" + i % 8 + ",\"n\":" + i + "}\n");
         }
-        assertThat(imported("again", lines.toString(), "--key-field", "id").status()).isZero();
+        assertThat(importText("again", lines.toString(), "--key-field", "id").status()).isZero();
         for (int key = 0; key < 8; key++) {
-            assertThat(got("again", String.valueOf(key)))
+            assertThat(get("again", String.valueOf(key)))
                     .isEqualTo("{\"id\":" + key + ",\"n\":" + (392 + key) + "}");
         }
     }
 
     @Test
-    void aRejectedLineIsNamedAndTheImportGoesOnIfItIsTold() throws IOException {
+    void rejectedLineIsReportedAndSkippedOnlyWithContinue() throws IOException {
         String lines =
                 """
                 {"id":"first"}
@@ -126,14 +126,14 @@ class ImportTest {
                 {"id":"last"}
                 """
                         .formatted("x".repeat(401));
-        Ended stopped = imported("stopped", lines, "--key-field", "id");
+        CliResult stopped = importText("stopped", lines, "--key-field", "id");
         assertThat(stopped.status()).isEqualTo(1);
         assertThat(stopped.err()).contains("key-too-long: ", "(line 2)");
         assertThat(run("keys", "stopped").out()).isEqualTo("first\n");
 
-        Ended ended = imported("goes-on", lines, "--key-field", "id", "--continue");
-        assertThat(ended.status()).isEqualTo(1);
-        assertThat(ended.err().lines().sorted())
+        CliResult continued = importText("goes-on", lines, "--key-field", "id", "--continue");
+        assertThat(continued.status()).isEqualTo(1);
+        assertThat(continued.err().lines().sorted())
                 .hasSize(4)
                 .satisfiesExactly(
                         summary ->
@@ -151,25 +151,26 @@ class ImportTest {
     }
 
     @Test
-    void anObjectOnSeveralLinesIsStoredOnOneAndAnyOtherAsItStands() throws IOException {
+    void multiLineObjectIsMinifiedAndSingleLineObjectIsUnchanged() throws IOException {
         assertThat(
-                        imported(
+                        importText(
                                         "layout",
                                         "[{\r\n  \"id\": 1,\r\n  \"t\": \"a  b \\\" {\"\r\n}, {\"id\": 2}]",
                                         "--key-field",
                                         "id")
                                 .status())
                 .isZero();
-        assertThat(got("layout", "1")).isEqualTo("{\"id\":1,\"t\":\"a  b \\\" {\"}");
-        assertThat(got("layout", "2")).isEqualTo("{\"id\": 2}");
+        assertThat(get("layout", "1")).isEqualTo("{\"id\":1,\"t\":\"a  b \\\" {\"}");
+        assertThat(get("layout", "2")).isEqualTo("{\"id\": 2}");
     }
 
     @Test
-    void anExportThroughANodeThatHasJustComeBackHasWhatItMissed() throws Exception {
+    void exportThroughRestartedNodeIncludesWritesItMissed() throws Exception {
         NodeId first = new NodeId("n1");
         cluster.kill(first);
         for (int i = 10; i < 30; i++) {
-            Ended put = Ended.of("put", "missed", "k" + i, "x", "--url", cluster.urls().get(1));
+            CliResult put =
+                    CliResult.run("put", "missed", "k" + i, "x", "--url", cluster.urls().get(1));
             assertThat(put.status()).as(put.err()).isZero();
         }
         cluster.start(first);
@@ -178,10 +179,10 @@ class ImportTest {
     }
 
     @Test
-    void keysStandOnALineEach() {
+    void keysCommandEscapesLineBreaks() {
         run("put", "lines", "a%0Ab", "x");
         run("put", "lines", "a%0D%E2%80%A8b", "x");
         assertThat(run("keys", "lines").out()).isEqualTo("a%0Ab\na%0D%E2%80%A8b\n");
-        assertThat(got("lines", "a%0D%E2%80%A8b")).isEqualTo("x");
+        assertThat(get("lines", "a%0D%E2%80%A8b")).isEqualTo("x");
     }
 }

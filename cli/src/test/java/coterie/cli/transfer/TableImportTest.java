@@ -8,8 +8,8 @@ import com.sun.net.httpserver.HttpServer;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.TestTables;
 import coterie.config.SettingSources;
 import coterie.replication.shard.Backoff;
@@ -41,20 +41,21 @@ import org.junit.jupiter.api.io.TempDir;
 class TableImportTest {
 
     @TempDir private static Path data;
-    @AutoClose private static ClusterHere cluster;
+    @AutoClose private static EmbeddedCluster cluster;
     private static ApiClient api;
 
     @TempDir private Path directory;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new ClusterHere(data, 1, new SettingSources()).withOwnId();
-        String token = cluster.run(0, "token", "create", "ops", "--role=admin").printed().strip();
+        cluster = new EmbeddedCluster(data, 1, new SettingSources()).awaitClusterId();
+        String token =
+                cluster.run(0, "token", "create", "ops", "--role=admin").assertSuccess().strip();
         Files.writeString(data.resolve("token"), token);
-        api = cluster.api(0).with("Authorization", "Bearer " + token);
+        api = cluster.api(0).withHeader("Authorization", "Bearer " + token);
     }
 
-    private static Ended run(Object... arguments) {
+    private static CliResult run(Object... arguments) {
         return cluster.run(
                 0,
                 Stream.concat(
@@ -64,10 +65,12 @@ class TableImportTest {
     }
 
     private static String lines(int from, int to) {
-        return IntStream.range(from, to).mapToObj(TestTables::line).collect(Collectors.joining());
+        return IntStream.range(from, to)
+                .mapToObj(TestTables::exportLine)
+                .collect(Collectors.joining());
     }
 
-    private Path export(String name, String lines) throws IOException {
+    private Path writeExportFile(String name, String lines) throws IOException {
         Path file =
                 Files.createDirectories(directory.resolve("id/data")).resolve(name + ".json.gz");
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
@@ -86,48 +89,48 @@ class TableImportTest {
     void filesOrACompleteDirectoryAreImported() throws IOException {
         TestTables.create(api, "whole", 0);
         assertThat(run("import", "--table", "whole", directory).err()).contains("no *.json.gz");
-        Path first = export("a", lines(0, 26));
-        assertThat(run("import", "--table", "whole", first, export("empty", "")).err())
+        Path first = writeExportFile("a", lines(0, 26));
+        assertThat(run("import", "--table", "whole", first, writeExportFile("empty", "")).err())
                 .contains("imported 26 items");
-        export("b", lines(26, 260));
+        writeExportFile("b", lines(26, 260));
 
-        run("import", "--table", "whole", directory).printed();
+        run("import", "--table", "whole", directory).assertSuccess();
 
-        assertThat(TestTables.count(api, "whole")).isEqualTo(260);
+        assertThat(TestTables.countItems(api, "whole")).isEqualTo(260);
         Files.delete(first);
         assertThat(run("import", "--table", "whole", directory).err())
                 .contains("a.json.gz, which is missing");
     }
 
-    private static void assertFails(Ended ended, int status, String... messages) {
-        assertThat(ended.err()).contains(messages);
-        assertThat(ended.status()).isEqualTo(status);
+    private static void assertFails(CliResult result, int status, String... messages) {
+        assertThat(result.err()).contains(messages);
+        assertThat(result.status()).isEqualTo(status);
     }
 
     @Test
-    void anIncompleteDownloadDoesNotPassForTheTable() throws IOException {
+    void incompleteExportDownloadIsRejected() throws IOException {
         TestTables.create(api, "cut", 0);
-        Function<Path, Ended> load = path -> run("import", "--table", "cut", path);
-        export("a", lines(0, 2));
-        Path second = export("b", lines(2, 5));
+        Function<Path, CliResult> runImport = path -> run("import", "--table", "cut", path);
+        writeExportFile("a", lines(0, 2));
+        Path second = writeExportFile("b", lines(2, 5));
         Path manifest = directory.resolve("id/manifest-files.json");
-        load.apply(directory.resolve("id/data")).printed();
+        runImport.apply(directory.resolve("id/data")).assertSuccess();
 
         Files.writeString(second, "");
-        assertFails(load.apply(directory), 2, "b.json.gz is empty");
-        assertFails(load.apply(second), 2, "b.json.gz is empty");
+        assertFails(runImport.apply(directory), 2, "b.json.gz is empty");
+        assertFails(runImport.apply(second), 2, "b.json.gz is empty");
         Files.writeString(second, lines(2, 4));
-        assertFails(load.apply(directory), 1, "b.json.gz has 2 items", "lists 3");
+        assertFails(runImport.apply(directory), 1, "b.json.gz has 2 items", "lists 3");
 
         Files.writeString(manifest, Files.readAllLines(manifest).getFirst());
-        assertFails(load.apply(directory), 2, "does not list", "b.json.gz");
+        assertFails(runImport.apply(directory), 2, "does not list", "b.json.gz");
         Files.delete(second);
         Files.writeString(directory.resolve("id/manifest-summary.json"), "{\"itemCount\":5}");
-        assertFails(load.apply(directory), 2, "lists 2 items", "counts 5");
+        assertFails(runImport.apply(directory), 2, "lists 2 items", "counts 5");
         Files.writeString(manifest, "{\"itemCo");
-        assertFails(load.apply(directory), 2, "manifest-files.json is corrupt");
+        assertFails(runImport.apply(directory), 2, "manifest-files.json is corrupt");
         Files.delete(manifest);
-        assertFails(load.apply(directory), 2, "no manifest-files.json", "name the data files");
+        assertFails(runImport.apply(directory), 2, "no manifest-files.json", "name the data files");
     }
 
     /** A page with one item, and other fields before and after it. */
@@ -135,13 +138,13 @@ class TableImportTest {
         return "{%s\"Items\": [\n %s\n]%s}\n"
                 .formatted(
                         before,
-                        ResponseJson.parse(TestTables.line(item).getBytes(UTF_8))
+                        ResponseJson.parse(TestTables.exportLine(item).getBytes(UTF_8))
                                 .get("Item")
                                 .toPrettyString(),
                         after);
     }
 
-    private Ended importTexts(String table, String... texts) throws IOException {
+    private CliResult importTexts(String table, String... texts) throws IOException {
         List<Object> arguments = new ArrayList<>(List.of("import", "--table", table));
         for (String text : texts) {
             arguments.add(Files.writeString(directory.resolve(arguments.size() + ".json"), text));
@@ -157,8 +160,8 @@ class TableImportTest {
         String last = page("\"Count\":1,", 3, ",\"LastEvaluatedKey\":null");
 
         assertThat(importTexts("scan", first + second, last).status()).isZero();
-        assertThat(TestTables.count(api, "scan")).isEqualTo(3);
-        importTexts("scan", "[" + first + ",{\"Items\":[]}]").printed();
+        assertThat(TestTables.countItems(api, "scan")).isEqualTo(3);
+        importTexts("scan", "[" + first + ",{\"Items\":[]}]").assertSuccess();
         assertFails(importTexts("scan", first), 1, "imported 1", "more pages");
         assertFails(importTexts("scan", first, second), 1, "imported 2", "more pages");
         for (int missing : List.of(1, 0)) {
@@ -171,12 +174,12 @@ class TableImportTest {
     }
 
     @Test
-    void otherInputGetsAdviceThatAppliesToTables() throws IOException {
+    void unsupportedInputGetsTableSpecificAdvice() throws IOException {
         TestTables.create(api, "other", 0);
         for (String text : List.of("p,g\n1,tea\n", "{\"p\":1}", "$ion_1_0 {Item:{p:1.}}")) {
-            Ended ended = importTexts("other", text);
-            assertFails(ended, 1, "aws dynamodb scan");
-            assertThat(ended.err()).doesNotContain("--key-field");
+            CliResult result = importTexts("other", text);
+            assertFails(result, 1, "aws dynamodb scan");
+            assertThat(result.err()).doesNotContain("--key-field");
         }
         assertFails(importTexts("other", ""), 1, "the input is empty");
         assertFails(
@@ -190,21 +193,21 @@ class TableImportTest {
     void anInvalidItemStopsTheImportOrIsSkipped() throws IOException {
         TestTables.create(api, "partial", 0);
         Path file =
-                export(
+                writeExportFile(
                         "a",
                         lines(0, 2) + "{\"Item\":{}}\n{\"NewImage\":{}}\nnonsense\n" + lines(2, 5));
 
-        Ended stopped = run("import", "--table", "partial", file);
+        CliResult stopped = run("import", "--table", "partial", file);
         assertThat(stopped.err()).contains("imported 2 items", "ValidationException", "(line 3)");
-        Ended continued = run("import", "--table", "partial", file, "--continue");
+        CliResult continued = run("import", "--table", "partial", file, "--continue");
 
         assertThat(continued.err()).contains("imported 5 items, rejected 3");
         assertThat(List.of(stopped.status(), continued.status())).containsOnly(1);
     }
 
     @Test
-    void wrongUsageAndAMissingTableAreNamed() throws IOException {
-        Path file = export("a", "");
+    void usageErrorsAndMissingTableAreReported() throws IOException {
+        Path file = writeExportFile("a", "");
 
         assertThat(run("import", "--table", "absent", file).err()).contains("ResourceNotFound");
         assertThat(run("import", "--table", "absent", file, "--strong").status()).isEqualTo(2);
@@ -213,7 +216,7 @@ class TableImportTest {
 
     @Test
     void onlyUnprocessedItemsAreRetriedUpToALimit() throws IOException {
-        String rest = "{\"t\":[{\"PutRequest\":" + TestTables.line(1).strip() + "}]}";
+        String unprocessed = "{\"t\":[{\"PutRequest\":" + TestTables.exportLine(1).strip() + "}]}";
         List<String> received = new CopyOnWriteArrayList<>();
         HttpServer node =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -228,7 +231,7 @@ class TableImportTest {
                     String body =
                             status == 400
                                     ? "{\"__type\":\"x#ThrottlingException\"}"
-                                    : "{\"UnprocessedItems\":" + rest + "}";
+                                    : "{\"UnprocessedItems\":" + unprocessed + "}";
                     exchange.sendResponseHeaders(status, 0);
                     exchange.getResponseBody().write(body.getBytes(UTF_8));
                     exchange.close();
@@ -237,24 +240,25 @@ class TableImportTest {
         DynamoClient client =
                 new DynamoClient(new ApiClient("http://127.0.0.1:" + node.getAddress().getPort()));
         try (TableImport table = new TableImport(client, "t", true, new Backoff(1, 1))) {
-            assertThatThrownBy(
-                            () -> table.read(new ByteArrayInputStream(lines(0, 2).getBytes(UTF_8))))
+            assertThatThrownBy(() ->
+                            table.importItems(
+                                    new ByteArrayInputStream(lines(0, 2).getBytes(UTF_8))))
                     .hasMessageContaining("remained unprocessed");
         } finally {
             node.stop(0);
         }
         assertThat(received)
                 .hasSize(TableImport.MAX_ATTEMPTS)
-                .endsWith("{\"RequestItems\":" + rest + "}");
+                .endsWith("{\"RequestItems\":" + unprocessed + "}");
     }
 
     @Test
     void exportAllNamesTheTablesThatItLeavesOut() throws IOException {
         TestTables.create(api, "omitted", 1);
         Path backup = directory.resolve("n1.zip");
-        run("backup", backup).printed();
+        run("backup", backup).assertSuccess();
 
-        for (Ended ended :
+        for (CliResult result :
                 List.of(
                         run("export-all", directory.resolve("live")),
                         run(
@@ -262,8 +266,8 @@ class TableImportTest {
                                 directory.resolve("offline"),
                                 "--from-backups",
                                 backup))) {
-            ended.printed();
-            assertThat(ended.err()).contains("warning: DynamoDB tables");
+            result.assertSuccess();
+            assertThat(result.err()).contains("warning: DynamoDB tables");
         }
         assertThat(Files.readAllLines(directory.resolve("live/omitted.txt")))
                 .contains("table omitted")

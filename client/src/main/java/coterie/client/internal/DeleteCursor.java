@@ -15,8 +15,8 @@ public final class DeleteCursor {
     private final UnaryOperator<String> escape;
     private final int maxAttempts;
     private @Nullable String after;
-    private long deleted;
-    private int failures;
+    private long deletedCount;
+    private int consecutiveFailures;
 
     /**
      * @param path the bucket's path
@@ -37,14 +37,14 @@ public final class DeleteCursor {
         return after == null ? firstTarget : firstTarget + "&after=" + escape.apply(after);
     }
 
-    public long deleted() {
-        return deleted;
+    public long deletedCount() {
+        return deletedCount;
     }
 
     /** Records a successful page, and returns whether another one follows. */
     public boolean advance(JsonNode page) {
-        deleted += page.path("deleted").asLong();
-        failures = 0;
+        deletedCount += page.path("deleted").asLong();
+        consecutiveFailures = 0;
         after = page.path("next").textValue();
         return after != null;
     }
@@ -52,8 +52,8 @@ public final class DeleteCursor {
     /** Records a failed page, which may have deleted keys. Returns whether an attempt is left. */
     public boolean recordFailure(JsonNode problem) {
         long count = problem.path("deleted").asLong();
-        deleted += count;
-        failures = count > 0 ? 0 : failures + 1;
-        return failures < maxAttempts;
+        deletedCount += count;
+        consecutiveFailures = count > 0 ? 0 : consecutiveFailures + 1;
+        return consecutiveFailures < maxAttempts;
     }
 }

@@ -37,14 +37,15 @@ public final class FailureText {
         if (causedBy(failure, TimeoutException.class)) {
             return "no response in time";
         }
-        if (causedBy(failure, NoRouteToHostException.class) || says(failure, "unreachable")) {
+        if (causedBy(failure, NoRouteToHostException.class)
+                || messageContains(failure, "unreachable")) {
             return "no route to the host";
         }
         if (causedBy(failure, ConnectException.class)) {
             return "Connection refused";
         }
         if (causedBy(failure, SSLException.class)) {
-            return tls(failure);
+            return describeTlsFailure(failure);
         }
         if (causedBy(failure, ProtocolException.class)) {
             return "the response is not HTTP; check the port, and whether it needs https://";
@@ -55,7 +56,7 @@ public final class FailureText {
                         : " stopped, or may require https://");
     }
 
-    private static String tls(Throwable failure) {
+    private static String describeTlsFailure(Throwable failure) {
         if (causedBy(failure, CertificateExpiredException.class)) {
             return "the node's certificate has expired";
         }
@@ -67,14 +68,15 @@ public final class FailureText {
             return "the node's certificate is " + UNTRUSTED_CA;
         }
         if (causedBy(failure, CertificateException.class)) {
-            return says(failure, "No subject alternative") || says(failure, "No name matching")
+            return messageContains(failure, "No subject alternative")
+                            || messageContains(failure, "No name matching")
                     ? "the node's certificate is not valid for this host name"
                     : "the node's certificate is not valid for a TLS server";
         }
-        if (says(failure, "plaintext") || says(failure, "record version")) {
+        if (messageContains(failure, "plaintext") || messageContains(failure, "record version")) {
             return "this port does not use TLS; use http://";
         }
-        return says(failure, "certificate") || says(failure, "unknown_ca")
+        return messageContains(failure, "certificate") || messageContains(failure, "unknown_ca")
                 ? "the node requires " + CLIENT_CERTIFICATE + " from a CA that it trusts"
                 : "the TLS connection failed; check that this is the client port, and uses TLS";
     }
@@ -84,9 +86,9 @@ public final class FailureText {
     }
 
     /** The JDK has no exception types for these causes. */
-    private static boolean says(@Nullable Throwable failure, String text) {
+    private static boolean messageContains(@Nullable Throwable failure, String text) {
         return failure != null
                 && (String.valueOf(failure.getMessage()).contains(text)
-                        || says(failure.getCause(), text));
+                        || messageContains(failure.getCause(), text));
     }
 }

@@ -16,9 +16,9 @@ import java.util.random.RandomGenerator;
  * #fresh} under a new incarnation, and its votes do not count until the log admits that
  * incarnation.
  *
- * @param incarnation the acceptor's random incarnation, never {@link Voters#UNKNOWN}
+ * @param incarnation the acceptor's random incarnation, never {@link Voters#UNKNOWN_INCARNATION}
  * @param enrolled whether this initial member may vote in slot 1
- * @param notes the first incarnation seen of each other initial member
+ * @param firstIncarnations the first incarnation seen of each other initial member
  * @param votes what the protocol has promised and accepted
  * @param snapshot the state before the entries
  * @param entries the chosen entries, without gaps, up to the last one learned; they may begin
@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
 public record DurableState(
         long incarnation,
         boolean enrolled,
-        SortedMap<NodeId, Long> notes,
+        SortedMap<NodeId, Long> firstIncarnations,
         VoterState votes,
         Snapshot snapshot,
         SortedMap<LogSlot, Entry> entries)
@@ -39,23 +39,23 @@ public record DurableState(
      * @throws IllegalArgumentException where the incarnation is none
      */
     public DurableState {
-        if (incarnation == Voters.UNKNOWN) {
+        if (incarnation == Voters.UNKNOWN_INCARNATION) {
             throw new IllegalArgumentException(
                     "an acceptor's incarnation cannot be " + incarnation);
         }
-        notes = Collections.unmodifiableSortedMap(new TreeMap<>(notes));
+        firstIncarnations = Collections.unmodifiableSortedMap(new TreeMap<>(firstIncarnations));
         entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     }
 
     /** A new acceptor's incarnation. */
     public static long newIncarnation(RandomGenerator random) {
         long incarnation = random.nextLong();
-        return incarnation == Voters.UNKNOWN ? newIncarnation(random) : incarnation;
+        return incarnation == Voters.UNKNOWN_INCARNATION ? newIncarnation(random) : incarnation;
     }
 
     /**
      * That of a node which has cast no vote yet and knows what the snapshot says: a founder's, or,
-     * with {@link Snapshot#NOTHING}, that of one that learns of the log from whomever it asks.
+     * with {@link Snapshot#EMPTY}, that of one that learns of the log from whomever it asks.
      */
     public static DurableState fresh(Snapshot snapshot, long incarnation) {
         return new DurableState(
@@ -68,42 +68,45 @@ public record DurableState(
     }
 
     /** The first slot that has not been learned. */
-    public LogSlot next() {
-        LogSlot covered = snapshot.slot();
-        return entries.isEmpty() || entries.lastKey().isBefore(covered)
-                ? covered.next()
+    public LogSlot nextSlot() {
+        LogSlot snapshotSlot = snapshot.slot();
+        return entries.isEmpty() || entries.lastKey().isBefore(snapshotSlot)
+                ? snapshotSlot.next()
                 : entries.lastKey().next();
     }
 
     @Override
     public DurableState with(Write write) {
         return switch ((StateWrite) write) {
-            case StateWrite.Began(DurableState state) -> state;
-            case StateWrite.Voted(VoterState cast) ->
-                    new DurableState(incarnation, enrolled, notes, cast, snapshot, entries);
+            case StateWrite.StateReplaced(DurableState state) -> state;
+            case StateWrite.Voted(VoterState newVotes) ->
+                    new DurableState(
+                            incarnation, enrolled, firstIncarnations, newVotes, snapshot, entries);
             case StateWrite.Chosen(LogSlot slot, Entry entry) -> {
-                SortedMap<LogSlot, Entry> longer = new TreeMap<>(entries);
-                longer.put(slot, entry);
-                yield holding(snapshot, longer);
+                SortedMap<LogSlot, Entry> newEntries = new TreeMap<>(entries);
+                newEntries.put(slot, entry);
+                yield withLog(snapshot, newEntries);
             }
-            case StateWrite.Snapshotted(Snapshot newer, LogSlot keptFrom) ->
-                    holding(newer, entries.tailMap(keptFrom));
-            case StateWrite.Noted(NodeId initialMember, long met) -> {
-                SortedMap<NodeId, Long> more = new TreeMap<>(notes);
-                more.put(initialMember, met);
-                yield enrolling(enrolled, more);
+            case StateWrite.Snapshotted(Snapshot newSnapshot, LogSlot firstRetainedSlot) ->
+                    withLog(newSnapshot, entries.tailMap(firstRetainedSlot));
+            case StateWrite.IncarnationSeen(NodeId initialMember, long memberIncarnation) -> {
+                SortedMap<NodeId, Long> newIncarnations = new TreeMap<>(firstIncarnations);
+                newIncarnations.put(initialMember, memberIncarnation);
+                yield withEnrolment(enrolled, newIncarnations);
             }
-            case StateWrite.Enrolled() -> enrolling(true, notes);
+            case StateWrite.Enrolled() -> withEnrolment(true, firstIncarnations);
         };
     }
 
-    private DurableState holding(Snapshot newSnapshot, SortedMap<LogSlot, Entry> newEntries) {
+    private DurableState withLog(Snapshot newSnapshot, SortedMap<LogSlot, Entry> newEntries) {
         DurableState changed =
-                new DurableState(incarnation, enrolled, notes, votes, newSnapshot, newEntries);
-        return changed.with(new StateWrite.Voted(votes.from(changed.next())));
+                new DurableState(
+                        incarnation, enrolled, firstIncarnations, votes, newSnapshot, newEntries);
+        return changed.with(new StateWrite.Voted(votes.discardBefore(changed.nextSlot())));
     }
 
-    private DurableState enrolling(boolean mayVote, SortedMap<NodeId, Long> newNotes) {
-        return new DurableState(incarnation, mayVote, newNotes, votes, snapshot, entries);
+    private DurableState withEnrolment(
+            boolean isEnrolled, SortedMap<NodeId, Long> newIncarnations) {
+        return new DurableState(incarnation, isEnrolled, newIncarnations, votes, snapshot, entries);
     }
 }

@@ -12,9 +12,9 @@ import java.util.List;
 public final class EffectsBuilder {
 
     private final long nowNanos;
-    private final List<LogState.Write> persist = new ArrayList<>();
+    private final List<LogState.Write> writes = new ArrayList<>();
     private final List<Effects.Send> sends = new ArrayList<>();
-    private final List<LogNotification> notices = new ArrayList<>();
+    private final List<LogNotification> notifications = new ArrayList<>();
     private final List<Enum<?>> events = new ArrayList<>();
 
     public EffectsBuilder(long nowNanos) {
@@ -26,8 +26,8 @@ public final class EffectsBuilder {
         return nowNanos;
     }
 
-    public void persist(StateWrite record) {
-        persist.add(record);
+    public void persist(StateWrite write) {
+        writes.add(write);
     }
 
     public void send(NodeId to, LogMessage message) {
@@ -38,15 +38,15 @@ public final class EffectsBuilder {
         nodes.forEach(node -> send(node, message));
     }
 
-    public void tell(LogNotification notice) {
-        notices.add(notice);
+    public void addNotification(LogNotification notification) {
+        notifications.add(notification);
     }
 
-    public void mark(LogEvent event) {
+    public void recordEvent(LogEvent event) {
         events.add(event);
     }
 
-    public Effects effects() {
-        return new Effects(persist, new Effects.Then(sends, notices, events));
+    public Effects build() {
+        return new Effects(writes, new Effects.AfterPersist(sends, notifications, events));
     }
 }

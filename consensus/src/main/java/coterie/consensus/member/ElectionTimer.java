@@ -16,22 +16,23 @@ public final class ElectionTimer {
     private final LogSettings settings;
     private final RandomGenerator random;
     private @Nullable NodeId leader;
-    private long heardNanos;
-    private long dueNanos;
+    private long lastLeaderContactNanos;
+    private long electionDueNanos;
     private int failures;
 
     ElectionTimer(LogSettings settings, RandomGenerator random, long nowNanos) {
         this.settings = settings;
         this.random = random;
-        this.heardNanos = nowNanos;
-        long untilHeard = 2 * settings.heartbeatNanos();
-        this.dueNanos = nowNanos + untilHeard + random.nextLong(settings.silenceNanos());
+        this.lastLeaderContactNanos = nowNanos;
+        long heartbeatWaitNanos = 2 * settings.heartbeatNanos();
+        this.electionDueNanos =
+                nowNanos + heartbeatWaitNanos + random.nextLong(settings.electionTimeoutNanos());
     }
 
     /** A leader spoke, in a ballot that was not rejected. */
-    public void heard(NodeId node, long nowNanos) {
+    public void onLeaderMessage(NodeId node, long nowNanos) {
         leader = node;
-        heardNanos = nowNanos;
+        lastLeaderContactNanos = nowNanos;
         failures = 0;
         postpone(nowNanos);
     }
@@ -41,35 +42,39 @@ public final class ElectionTimer {
      * which hears the leader all the time, where it is the leader itself or this node has heard
      * none for long.
      */
-    void hinted(NodeId node, NodeId by, boolean isVoter, long nowNanos) {
-        boolean isQuiet = nowNanos - heardNanos >= settings.pollNanos();
-        if (leader(nowNanos) == null || (isVoter && (node.equals(by) || isQuiet))) {
+    void onLeaderReported(NodeId node, NodeId reporter, boolean isReporterVoter, long nowNanos) {
+        boolean isLeaderSilent = nowNanos - lastLeaderContactNanos >= settings.pollNanos();
+        if (leader(nowNanos) == null
+                || (isReporterVoter && (node.equals(reporter) || isLeaderSilent))) {
             leader = node;
-            heardNanos = nowNanos;
+            lastLeaderContactNanos = nowNanos;
         }
     }
 
     /** Somebody may be about to lead. */
     public void postpone(long nowNanos) {
-        dueNanos = nowNanos + settings.silenceNanos() + random.nextLong(settings.silenceNanos());
+        electionDueNanos =
+                nowNanos
+                        + settings.electionTimeoutNanos()
+                        + random.nextLong(settings.electionTimeoutNanos());
     }
 
     /** This node tried to lead, or led, and has lost. */
-    public void failed(long nowNanos) {
+    public void backOff(long nowNanos) {
         leader = null;
         int doublings = Math.min(failures++, LogSettings.MAX_BACKOFF_DOUBLINGS);
-        dueNanos = nowNanos + 1 + random.nextLong(settings.backoffNanos() << doublings);
+        electionDueNanos = nowNanos + 1 + random.nextLong(settings.backoffNanos() << doublings);
     }
 
     /** Somebody else has won: this node waits to hear from it. */
-    public void lost(long nowNanos) {
+    public void onPreempted(long nowNanos) {
         leader = null;
         postpone(nowNanos);
     }
 
     /** Whether nobody has led for so long that this node may try. */
     public boolean isDue(long nowNanos) {
-        return nowNanos - dueNanos >= 0;
+        return nowNanos - electionDueNanos >= 0;
     }
 
     /** How often it has failed since it last heard of a leader. */
@@ -78,13 +83,14 @@ public final class ElectionTimer {
     }
 
     /** When a leader was last heard, or this node started. */
-    long heardNanos() {
-        return heardNanos;
+    long lastLeaderContactNanos() {
+        return lastLeaderContactNanos;
     }
 
     /** Who leads, or null if nobody was heard for longer than anybody may be silent. */
     public @Nullable NodeId leader(long nowNanos) {
-        long stale = Math.max(2 * settings.silenceNanos(), 3 * settings.pollNanos());
-        return nowNanos - heardNanos < stale ? leader : null;
+        long staleAfterNanos =
+                Math.max(2 * settings.electionTimeoutNanos(), 3 * settings.pollNanos());
+        return nowNanos - lastLeaderContactNanos < staleAfterNanos ? leader : null;
     }
 }

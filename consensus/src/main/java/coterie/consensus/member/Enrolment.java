@@ -42,34 +42,39 @@ public final class Enrolment {
     private final DurableState state;
     private final Log log;
     private final LogSettings settings;
-    private final SortedMap<NodeId, Long> notes;
-    private final SortedSet<NodeId> known = new TreeSet<>();
-    private final SortedMap<NodeId, Long> heard = new TreeMap<>();
+    private final SortedMap<NodeId, Long> firstIncarnations;
+    private final SortedSet<NodeId> confirmedBy = new TreeSet<>();
+    private final SortedMap<NodeId, Long> latestIncarnations = new TreeMap<>();
     private boolean enrolled;
-    private long askAgainNanos;
+    private long nextRetryNanos;
 
     Enrolment(NodeId self, DurableState state, Log log, LogSettings settings, long nowNanos) {
         this.self = self;
         this.state = state;
         this.log = log;
         this.settings = settings;
-        this.notes = new TreeMap<>(state.notes());
+        this.firstIncarnations = new TreeMap<>(state.firstIncarnations());
         this.enrolled = state.enrolled();
-        this.askAgainNanos = nowNanos;
+        this.nextRetryNanos = nowNanos;
     }
 
     /** How many of the others must have met a founder under no other incarnation. */
-    public static int needed(int initialMembers) {
-        return (3 * (initialMembers - 1) + 3) / 4;
+    public static int requiredConfirmations(int initialMemberCount) {
+        return (3 * (initialMemberCount - 1) + 3) / 4;
     }
 
-    /** Under which incarnation another founder spoke last; {@link Voters#UNKNOWN} if it did not. */
+    /**
+     * Under which incarnation another founder spoke last; {@link Voters#UNKNOWN_INCARNATION} if it
+     * did not.
+     */
     public long incarnationOf(NodeId initialMember) {
-        return heard.getOrDefault(initialMember, notes.getOrDefault(initialMember, Voters.UNKNOWN));
+        return latestIncarnations.getOrDefault(
+                initialMember,
+                firstIncarnations.getOrDefault(initialMember, Voters.UNKNOWN_INCARNATION));
     }
 
     /** Whether this node is a voter of the next slot, and its acceptor the one that counts. */
-    public boolean mayVote() {
+    public boolean canVote() {
         return isBootstrapping() ? enrolled : log.voters().admits(self, state.incarnation());
     }
 
@@ -80,13 +85,15 @@ public final class Enrolment {
 
     /**
      * The only incarnation of a founder that can ever be let in, where that takes this node's note;
-     * else {@link Voters#UNKNOWN}.
+     * else {@link Voters#UNKNOWN_INCARNATION}.
      */
-    public long onlyIncarnationOf(NodeId initialMember) {
-        int initialMembers = log.voters().size();
-        return isBootstrapping() && enrolled && needed(initialMembers) == initialMembers - 1
-                ? notes.getOrDefault(initialMember, Voters.UNKNOWN)
-                : Voters.UNKNOWN;
+    public long onlyPossibleIncarnationOf(NodeId initialMember) {
+        int initialMemberCount = log.voters().size();
+        return isBootstrapping()
+                        && enrolled
+                        && requiredConfirmations(initialMemberCount) == initialMemberCount - 1
+                ? firstIncarnations.getOrDefault(initialMember, Voters.UNKNOWN_INCARNATION)
+                : Voters.UNKNOWN_INCARNATION;
     }
 
     private boolean isBootstrapping() {
@@ -94,61 +101,63 @@ public final class Enrolment {
     }
 
     /** Asks those that have not answered yet. */
-    void tick(EffectsBuilder turn) {
-        if (!enrolled && isBootstrapping() && turn.nowNanos() - askAgainNanos >= 0) {
-            askAgainNanos = turn.nowNanos() + settings.retryNanos();
-            letIn(turn);
+    void tick(EffectsBuilder effects) {
+        if (!enrolled && isBootstrapping() && effects.nowNanos() - nextRetryNanos >= 0) {
+            nextRetryNanos = effects.nowNanos() + settings.retryNanos();
+            enrolIfConfirmed(effects);
             for (NodeId initialMember : log.voters().nodes()) {
-                if (!enrolled && !initialMember.equals(self) && !known.contains(initialMember)) {
-                    turn.send(initialMember, new Enrol(state.generation(), state.incarnation()));
+                if (!enrolled
+                        && !initialMember.equals(self)
+                        && !confirmedBy.contains(initialMember)) {
+                    effects.send(initialMember, new Enrol(state.generation(), state.incarnation()));
                 }
             }
         }
     }
 
     /** Another founder asks. */
-    void asked(NodeId initialMember, Enrol request, EffectsBuilder turn) {
+    void onEnrolRequest(NodeId initialMember, Enrol request, EffectsBuilder effects) {
         if (!isBootstrapping() || !log.voters().contains(initialMember)) {
-            turn.mark(LogEvent.NOT_A_VOTER);
+            effects.recordEvent(LogEvent.NOT_A_VOTER);
             return;
         }
-        meet(initialMember, request.incarnation(), turn);
-        turn.send(
+        recordIncarnation(initialMember, request.incarnation(), effects);
+        effects.send(
                 initialMember,
                 new Enrolled(
                         state.generation(),
-                        notes.getOrDefault(initialMember, Voters.UNKNOWN),
+                        firstIncarnations.getOrDefault(initialMember, Voters.UNKNOWN_INCARNATION),
                         state.incarnation()));
     }
 
     /** Another founder answers. */
-    void answered(NodeId initialMember, Enrolled answer, EffectsBuilder turn) {
+    void onEnrolReply(NodeId initialMember, Enrolled reply, EffectsBuilder effects) {
         if (!isBootstrapping() || !log.voters().contains(initialMember)) {
-            turn.mark(LogEvent.STALE_ANSWER);
+            effects.recordEvent(LogEvent.STALE_ANSWER);
             return;
         }
-        meet(initialMember, answer.own(), turn);
-        if (answer.incarnation() == state.incarnation()) {
-            known.add(initialMember);
-            letIn(turn);
+        recordIncarnation(initialMember, reply.senderIncarnation(), effects);
+        if (reply.incarnation() == state.incarnation()) {
+            confirmedBy.add(initialMember);
+            enrolIfConfirmed(effects);
         }
     }
 
-    private void meet(NodeId initialMember, long incarnation, EffectsBuilder turn) {
-        heard.put(initialMember, incarnation);
-        Long met = notes.putIfAbsent(initialMember, incarnation);
-        if (met == null) {
-            turn.persist(new StateWrite.Noted(initialMember, incarnation));
-        } else if (met != incarnation) {
-            turn.mark(LogEvent.ENROLMENT_REFUSED);
+    private void recordIncarnation(NodeId initialMember, long incarnation, EffectsBuilder effects) {
+        latestIncarnations.put(initialMember, incarnation);
+        Long firstIncarnation = firstIncarnations.putIfAbsent(initialMember, incarnation);
+        if (firstIncarnation == null) {
+            effects.persist(new StateWrite.IncarnationSeen(initialMember, incarnation));
+        } else if (firstIncarnation != incarnation) {
+            effects.recordEvent(LogEvent.ENROLMENT_REFUSED);
         }
     }
 
-    private void letIn(EffectsBuilder turn) {
-        if (!enrolled && known.size() >= needed(log.voters().size())) {
+    private void enrolIfConfirmed(EffectsBuilder effects) {
+        if (!enrolled && confirmedBy.size() >= requiredConfirmations(log.voters().size())) {
             enrolled = true;
-            turn.persist(new StateWrite.Enrolled());
-            turn.mark(LogEvent.ENROLLED);
+            effects.persist(new StateWrite.Enrolled());
+            effects.recordEvent(LogEvent.ENROLLED);
         }
     }
 }

@@ -28,241 +28,249 @@ import org.jspecify.annotations.Nullable;
 public final class Learner {
 
     /** How many of those it has asked it may ask again although it knows no reason to. */
-    private static final int MAX_CONTACTS = 8;
+    private static final int MAX_EARLIER_CATCH_UP_PEERS = 8;
 
     private final NodeId self;
     private final Generation generation;
     private final long incarnation;
     private final Log log;
-    private final StateMachine machine;
+    private final StateMachine stateMachine;
     private final PendingProposals proposals;
-    private final ElectionTimer leadership;
+    private final ElectionTimer electionTimer;
     private final LogSettings settings;
     private final RandomGenerator random;
 
-    private @Nullable NodeId asked;
-    private long askedNanos;
-    private long pollNanos;
-    private final SortedSet<NodeId> contacts = new TreeSet<>();
+    private @Nullable NodeId catchUpPeer;
+    private long catchUpSentNanos;
+    private long nextPollNanos;
+    private final SortedSet<NodeId> earlierCatchUpPeers = new TreeSet<>();
 
     Learner(
             NodeId self,
             DurableState state,
             Log log,
-            StateMachine machine,
+            StateMachine stateMachine,
             PendingProposals proposals,
-            ElectionTimer leadership,
+            ElectionTimer electionTimer,
             LogSettings settings,
             RandomGenerator random) {
         this.self = self;
         this.generation = state.generation();
         this.incarnation = state.incarnation();
         this.log = log;
-        this.machine = machine;
+        this.stateMachine = stateMachine;
         this.proposals = proposals;
-        this.leadership = leadership;
+        this.electionTimer = electionTimer;
         this.settings = settings;
         this.random = random;
-        this.pollNanos = leadership.heardNanos();
+        this.nextPollNanos = electionTimer.lastLeaderContactNanos();
         replay(state);
     }
 
     private void replay(DurableState state) {
-        LogSlot covered = state.snapshot().slot();
+        LogSlot snapshotSlot = state.snapshot().slot();
         log.install(state.snapshot());
-        log.keep(state.entries().headMap(covered.next()));
+        log.retainEarlierEntries(state.entries().headMap(snapshotSlot.next()));
         if (!generation.equals(Generation.NONE)) {
-            machine.restore(state.snapshot().state());
+            stateMachine.restore(state.snapshot().state());
         }
-        state.entries().tailMap(covered.next()).values().forEach(this::append);
+        state.entries().tailMap(snapshotSlot.next()).values().forEach(this::append);
     }
 
     private LogNotification.Learned append(Entry entry) {
         LogNotification.Learned learned = log.append(entry);
         if (learned.effective() && entry instanceof Entry.Command command) {
-            machine.apply(learned.slot(), command.bytes());
+            stateMachine.apply(learned.slot(), command.bytes());
         }
         return learned;
     }
 
     /** This was chosen in the next slot. */
-    public void learn(Entry entry, EffectsBuilder turn) {
+    public void learn(Entry entry, EffectsBuilder effects) {
         LogNotification.Learned learned = append(entry);
-        turn.persist(new StateWrite.Chosen(learned.slot(), entry));
-        turn.tell(learned);
+        effects.persist(new StateWrite.Chosen(learned.slot(), entry));
+        effects.addNotification(learned);
         if (!learned.effective()) {
-            turn.mark(LogEvent.ENTRY_VOID);
+            effects.recordEvent(LogEvent.ENTRY_VOID);
         }
-        if (log.size() >= 2L * settings.keptEntries()) {
-            Snapshot snapshot = log.snapshot(learned.slot(), machine.snapshot());
-            LogSlot keptFrom = learned.slot().plus(1L - settings.keptEntries());
-            log.truncate(snapshot, keptFrom);
-            turn.persist(new StateWrite.Snapshotted(snapshot, keptFrom));
-            turn.mark(LogEvent.LOG_TRUNCATED);
+        if (log.size() >= 2L * settings.retainedEntries()) {
+            Snapshot snapshot = log.snapshot(learned.slot(), stateMachine.snapshot());
+            LogSlot firstRetainedSlot = learned.slot().plus(1L - settings.retainedEntries());
+            log.truncate(snapshot, firstRetainedSlot);
+            effects.persist(new StateWrite.Snapshotted(snapshot, firstRetainedSlot));
+            effects.recordEvent(LogEvent.LOG_TRUNCATED);
         }
-        proposals.learned(learned, turn);
+        proposals.onLearned(learned, effects);
     }
 
     /** Who is to hear of what was chosen: all others. */
-    public SortedSet<NodeId> audience() {
-        SortedSet<NodeId> all = new TreeSet<>(log.voters().nodes());
+    public SortedSet<NodeId> peers() {
+        SortedSet<NodeId> peers = new TreeSet<>(log.voters().nodes());
         if (!generation.equals(Generation.NONE)) {
-            all.addAll(machine.members());
+            peers.addAll(stateMachine.members());
         }
-        all.remove(self);
-        return all;
+        peers.remove(self);
+        return peers;
     }
 
     /**
      * Tells the members that do not vote that this node leads now. Voters hear its heartbeats;
      * others would go on asking its predecessor for their leases until these have run out.
      */
-    public void announceLead(EffectsBuilder turn) {
-        SortedSet<NodeId> others = audience();
-        others.removeAll(log.voters().nodes());
-        turn.send(others, new Entries(generation, log.next(), List.of(), log.next(), self));
+    public void announceLeadership(EffectsBuilder effects) {
+        SortedSet<NodeId> nonVoters = peers();
+        nonVoters.removeAll(log.voters().nodes());
+        effects.send(
+                nonVoters,
+                new Entries(generation, log.nextSlot(), List.of(), log.nextSlot(), self));
     }
 
     /** The one who got it chosen says so. */
-    public void chosen(NodeId proposer, LogSlot slot, Entry entry, EffectsBuilder turn) {
-        if (log.next().isBefore(slot)) {
-            catchUp(proposer, turn);
-        } else if (slot.isBefore(log.next())) {
-            mustAgree(slot, entry);
+    public void onChosen(NodeId proposer, LogSlot slot, Entry entry, EffectsBuilder effects) {
+        if (log.nextSlot().isBefore(slot)) {
+            catchUp(proposer, effects);
+        } else if (slot.isBefore(log.nextSlot())) {
+            requireSameEntry(slot, entry);
         } else if (!log.voters().contains(proposer)) {
-            turn.mark(LogEvent.NOT_A_VOTER);
+            effects.recordEvent(LogEvent.NOT_A_VOTER);
         } else {
-            leadership.heard(proposer, turn.nowNanos());
-            learn(entry, turn);
+            electionTimer.onLeaderMessage(proposer, effects.nowNanos());
+            learn(entry, effects);
         }
     }
 
     /** This was chosen in that slot, which may have been learned from another member already. */
-    public void learnAt(LogSlot slot, Entry entry, EffectsBuilder turn) {
-        if (slot.isBefore(log.next())) {
-            mustAgree(slot, entry);
-        } else if (slot.equals(log.next())) {
-            learn(entry, turn);
+    public void learnAt(LogSlot slot, Entry entry, EffectsBuilder effects) {
+        if (slot.isBefore(log.nextSlot())) {
+            requireSameEntry(slot, entry);
+        } else if (slot.equals(log.nextSlot())) {
+            learn(entry, effects);
         }
     }
 
     /** All that it has learned. */
     public Snapshot snapshot() {
-        return log.snapshot(log.next().plus(-1), machine.snapshot());
+        return log.snapshot(log.nextSlot().plus(-1), stateMachine.snapshot());
     }
 
     /**
      * @throws IllegalStateException where another entry was learned: two were chosen in one slot
      */
-    private void mustAgree(LogSlot slot, Entry entry) {
-        Entry known = log.at(slot);
-        if (known != null && !known.equals(entry)) {
+    private void requireSameEntry(LogSlot slot, Entry entry) {
+        Entry learnedEntry = log.entryAt(slot);
+        if (learnedEntry != null && !learnedEntry.equals(entry)) {
             throw new IllegalStateException(
-                    "two entries in slot " + slot + ": " + known + ", " + entry);
+                    "two entries in slot " + slot + ": " + learnedEntry + ", " + entry);
         }
     }
 
     /** Asks somebody for what it has missed, unless an answer is being waited for. */
-    public void catchUp(NodeId peer, EffectsBuilder turn) {
-        if (contacts.size() >= MAX_CONTACTS && !contacts.contains(peer)) {
-            contacts.removeFirst();
+    public void catchUp(NodeId peer, EffectsBuilder effects) {
+        if (earlierCatchUpPeers.size() >= MAX_EARLIER_CATCH_UP_PEERS
+                && !earlierCatchUpPeers.contains(peer)) {
+            earlierCatchUpPeers.removeFirst();
         }
-        contacts.add(peer);
-        if (asked == null || turn.nowNanos() - askedNanos >= settings.retryNanos()) {
-            asked = peer;
-            askedNanos = turn.nowNanos();
-            turn.send(peer, new CatchUp(generation, log.next(), incarnation));
+        earlierCatchUpPeers.add(peer);
+        if (catchUpPeer == null || effects.nowNanos() - catchUpSentNanos >= settings.retryNanos()) {
+            catchUpPeer = peer;
+            catchUpSentNanos = effects.nowNanos();
+            effects.send(peer, new CatchUp(generation, log.nextSlot(), incarnation));
         }
     }
 
     /** Whether an answer of this one is being waited for. */
-    boolean hasAsked(NodeId peer) {
-        return peer.equals(asked);
+    boolean isCatchingUpFrom(NodeId peer) {
+        return peer.equals(catchUpPeer);
     }
 
     /** Answers one who is behind, or may be. */
-    public void teach(NodeId peer, LogSlot from, @Nullable NodeId leader, EffectsBuilder turn) {
-        if (log.next().isBefore(from)) {
-            catchUp(peer, turn);
+    public void sendMissingEntries(
+            NodeId peer, LogSlot from, @Nullable NodeId leader, EffectsBuilder effects) {
+        if (log.nextSlot().isBefore(from)) {
+            catchUp(peer, effects);
         }
-        boolean atEnd = !from.isBefore(log.next());
-        if (atEnd || log.at(from) != null) {
+        boolean atEnd = !from.isBefore(log.nextSlot());
+        if (atEnd || log.entryAt(from) != null) {
             List<Entry> entries = log.batch(from, settings.batchBytes());
-            turn.send(peer, new Entries(generation, from, entries, log.next(), leader));
+            effects.send(peer, new Entries(generation, from, entries, log.nextSlot(), leader));
         } else {
-            turn.send(peer, new Install(log.snapshot()));
+            effects.send(peer, new Install(log.snapshot()));
         }
     }
 
     /** Somebody tells what it has missed. */
-    void entries(NodeId peer, Entries message, EffectsBuilder turn) {
-        boolean expected = peer.equals(asked);
-        if (!expected && !audience().contains(peer)) {
-            turn.mark(LogEvent.NOT_A_VOTER);
+    void onEntries(NodeId peer, Entries message, EffectsBuilder effects) {
+        boolean wasRequested = peer.equals(catchUpPeer);
+        if (!wasRequested && !peers().contains(peer)) {
+            effects.recordEvent(LogEvent.NOT_A_VOTER);
             return;
         }
-        asked = expected ? null : asked;
+        catchUpPeer = wasRequested ? null : catchUpPeer;
         if (message.leader() != null) {
             boolean isVoter = log.voters().contains(peer);
-            leadership.hinted(message.leader(), peer, isVoter, turn.nowNanos());
+            electionTimer.onLeaderReported(message.leader(), peer, isVoter, effects.nowNanos());
         }
-        LogSlot before = log.next();
+        LogSlot previousNextSlot = log.nextSlot();
         LogSlot slot = message.slot();
         for (Entry entry : message.entries()) {
-            learnAt(slot, entry, turn);
+            learnAt(slot, entry, effects);
             slot = slot.next();
         }
-        boolean progress = before.isBefore(log.next());
-        if (progress) {
-            turn.mark(LogEvent.CAUGHT_UP_BY_ENTRIES);
+        boolean madeProgress = previousNextSlot.isBefore(log.nextSlot());
+        if (madeProgress) {
+            effects.recordEvent(LogEvent.CAUGHT_UP_BY_ENTRIES);
         }
-        if (progress && log.next().isBefore(message.next())) {
-            catchUp(peer, turn);
+        if (madeProgress && log.nextSlot().isBefore(message.next())) {
+            catchUp(peer, effects);
         }
     }
 
     /** Somebody tells all that came before the entries that it has kept. */
-    void install(NodeId peer, Install message, EffectsBuilder turn) {
-        if (!peer.equals(asked) && !audience().contains(peer)) {
-            turn.mark(LogEvent.NOT_A_VOTER);
+    void onInstall(NodeId peer, Install message, EffectsBuilder effects) {
+        if (!peer.equals(catchUpPeer) && !peers().contains(peer)) {
+            effects.recordEvent(LogEvent.NOT_A_VOTER);
             return;
         }
-        asked = null;
-        if (leapTo(message.snapshot(), turn)) {
-            catchUp(peer, turn);
+        catchUpPeer = null;
+        if (installIfNewer(message.snapshot(), effects)) {
+            catchUp(peer, effects);
         }
     }
 
     /**
      * Takes a snapshot if it tells of more than this node has learned, and returns whether it does.
      */
-    public boolean leapTo(Snapshot snapshot, EffectsBuilder turn) {
-        boolean isAhead = !snapshot.slot().isBefore(log.next());
+    public boolean installIfNewer(Snapshot snapshot, EffectsBuilder effects) {
+        boolean isAhead = !snapshot.slot().isBefore(log.nextSlot());
         if (isAhead) {
             log.install(snapshot);
-            machine.restore(snapshot.state());
-            turn.persist(new StateWrite.Snapshotted(snapshot, log.next()));
-            turn.tell(new LogNotification.Installed(generation, snapshot.slot()));
-            turn.mark(LogEvent.CAUGHT_UP_BY_SNAPSHOT);
-            proposals.installed(turn);
+            stateMachine.restore(snapshot.state());
+            effects.persist(new StateWrite.Snapshotted(snapshot, log.nextSlot()));
+            effects.addNotification(
+                    new LogNotification.SnapshotInstalled(generation, snapshot.slot()));
+            effects.recordEvent(LogEvent.CAUGHT_UP_BY_SNAPSHOT);
+            proposals.onSnapshotInstalled(effects);
         }
         return isAhead;
     }
 
     /** Asks somebody, the leader every other time, if nothing was heard for long. */
-    void tick(@Nullable NodeId leader, EffectsBuilder turn) {
-        if (turn.nowNanos() - pollNanos < 0) {
+    void tick(@Nullable NodeId leader, EffectsBuilder effects) {
+        if (effects.nowNanos() - nextPollNanos < 0) {
             return;
         }
-        pollNanos =
-                turn.nowNanos() + settings.pollNanos() / 2 + random.nextLong(settings.pollNanos());
-        SortedSet<NodeId> others = audience();
-        others.addAll(contacts);
-        boolean quiet = turn.nowNanos() - leadership.heardNanos() >= settings.pollNanos();
-        if (quiet && !others.isEmpty()) {
+        nextPollNanos =
+                effects.nowNanos()
+                        + settings.pollNanos() / 2
+                        + random.nextLong(settings.pollNanos());
+        SortedSet<NodeId> candidates = peers();
+        candidates.addAll(earlierCatchUpPeers);
+        boolean isLeaderSilent =
+                effects.nowNanos() - electionTimer.lastLeaderContactNanos() >= settings.pollNanos();
+        if (isLeaderSilent && !candidates.isEmpty()) {
             boolean preferLeader = random.nextBoolean();
-            NodeId any = List.copyOf(others).get(random.nextInt(others.size()));
-            catchUp(leader != null && preferLeader ? leader : any, turn);
+            NodeId randomPeer = List.copyOf(candidates).get(random.nextInt(candidates.size()));
+            catchUp(leader != null && preferLeader ? leader : randomPeer, effects);
         }
     }
 }

@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
 public final class Log {
 
     private final SortedMap<LogSlot, Entry> entries = new TreeMap<>();
-    private final SortedMap<ProposalId, Snapshot.Chosen> recent = new TreeMap<>();
+    private final SortedMap<ProposalId, Snapshot.Chosen> recentProposals = new TreeMap<>();
     private final Deque<Snapshot.Chosen> recentInOrder = new ArrayDeque<>();
-    private Snapshot snapshot = Snapshot.NOTHING;
-    private LogSlot next = LogSlot.FIRST;
-    private Voters voters = Voters.NOBODY;
+    private Snapshot snapshot = Snapshot.EMPTY;
+    private LogSlot nextSlot = LogSlot.FIRST;
+    private Voters voters = Voters.EMPTY;
     private LogSlot votersSince = LogSlot.FIRST;
 
     /** One that knows of nothing. */
     public Log() {}
 
     /** The first slot that has not been learned. */
-    public LogSlot next() {
-        return next;
+    public LogSlot nextSlot() {
+        return nextSlot;
     }
 
     /** Those who vote in the next slot. */
@@ -54,16 +54,16 @@ public final class Log {
 
     /** What was chosen in the next slot. */
     public LogNotification.Learned append(Entry entry) {
-        LogSlot slot = next;
+        LogSlot slot = nextSlot;
         boolean effective = isEffective(entry);
         entries.put(slot, entry);
-        next = slot.next();
-        if (!recent.containsKey(entry.id())) {
-            remember(new Snapshot.Chosen(entry.id(), slot, effective));
+        nextSlot = slot.next();
+        if (!recentProposals.containsKey(entry.id())) {
+            addRecentProposal(new Snapshot.Chosen(entry.id(), slot, effective));
         }
         if (effective && entry instanceof Entry.ChangeVoters change) {
             voters = change.after();
-            votersSince = next;
+            votersSince = nextSlot;
         }
         return new LogNotification.Learned(slot, entry, effective);
     }
@@ -71,39 +71,40 @@ public final class Log {
     /** Whether it would have an effect in the next slot. */
     public boolean isEffective(Entry entry) {
         ProposalId id = entry.id();
-        boolean inTime = id.bornAfter().isBefore(next) && !id.last().isBefore(next);
-        boolean first = !recent.containsKey(id);
-        return inTime
-                && first
+        boolean isWithinWindow =
+                id.createdAfter().isBefore(nextSlot) && !id.lastValidSlot().isBefore(nextSlot);
+        boolean isFirstOccurrence = !recentProposals.containsKey(id);
+        return isWithinWindow
+                && isFirstOccurrence
                 && switch (entry) {
                     case Entry.Command _ -> true;
                     case Entry.ChangeVoters change -> change.before().equals(voters);
                 };
     }
 
-    private void remember(Snapshot.Chosen chosen) {
-        recent.put(chosen.id(), chosen);
+    private void addRecentProposal(Snapshot.Chosen chosen) {
+        recentProposals.put(chosen.id(), chosen);
         recentInOrder.addLast(chosen);
-        while (recentInOrder.getFirst().slot().plus(ProposalId.WINDOW_SLOTS).isBefore(next)) {
-            recent.remove(recentInOrder.removeFirst().id());
+        while (recentInOrder.getFirst().slot().plus(ProposalId.WINDOW_SLOTS).isBefore(nextSlot)) {
+            recentProposals.remove(recentInOrder.removeFirst().id());
         }
     }
 
     /** Begins with that snapshot in place of all it held. */
-    public void install(Snapshot newer) {
+    public void install(Snapshot newSnapshot) {
         entries.clear();
-        recent.clear();
+        recentProposals.clear();
         recentInOrder.clear();
-        snapshot = newer;
-        next = newer.slot().next();
-        voters = newer.voters();
-        votersSince = next;
-        newer.recent().forEach(this::remember);
+        snapshot = newSnapshot;
+        nextSlot = newSnapshot.slot().next();
+        voters = newSnapshot.voters();
+        votersSince = nextSlot;
+        newSnapshot.recentProposals().forEach(this::addRecentProposal);
     }
 
     /** Entries from before the snapshot, kept for members that are a little behind. */
-    public void keep(SortedMap<LogSlot, Entry> earlier) {
-        entries.putAll(earlier);
+    public void retainEarlierEntries(SortedMap<LogSlot, Entry> earlierEntries) {
+        entries.putAll(earlierEntries);
     }
 
     /** All that it says, in place of its entries, given what the commands have come to. */
@@ -112,9 +113,9 @@ public final class Log {
     }
 
     /** Puts a newer snapshot in the last one's place, and drops the entries before a slot. */
-    public void truncate(Snapshot newer, LogSlot keptFrom) {
-        snapshot = newer;
-        entries.headMap(keptFrom).clear();
+    public void truncate(Snapshot newSnapshot, LogSlot firstRetainedSlot) {
+        snapshot = newSnapshot;
+        entries.headMap(firstRetainedSlot).clear();
     }
 
     /** How many entries it holds. */
@@ -123,18 +124,21 @@ public final class Log {
     }
 
     /** What was chosen in that slot, unless it has been truncated or not been learned. */
-    public @Nullable Entry at(LogSlot slot) {
+    public @Nullable Entry entryAt(LogSlot slot) {
         return entries.get(slot);
     }
 
     /** What became of a proposal, if it was chosen lately. */
-    public Snapshot.@Nullable Chosen find(ProposalId id) {
-        return recent.get(id);
+    public Snapshot.@Nullable Chosen findChosen(ProposalId id) {
+        return recentProposals.get(id);
     }
 
-    /** Whether {@link #find} knows of every slot in which this proposal can have counted so far. */
-    public boolean remembersSince(ProposalId id) {
-        return !id.bornAfter().plus(ProposalId.WINDOW_SLOTS + 1).isBefore(next);
+    /**
+     * Whether {@link #findChosen} knows of every slot in which this proposal can have counted so
+     * far.
+     */
+    public boolean hasCompleteHistoryFor(ProposalId id) {
+        return !id.createdAfter().plus(ProposalId.WINDOW_SLOTS + 1).isBefore(nextSlot);
     }
 
     /** Entries from that slot on, at least one if there is one. */

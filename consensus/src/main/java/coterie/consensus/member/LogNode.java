@@ -31,100 +31,103 @@ public final class LogNode implements ReplicatedLog {
 
     private final Voter.Protocol protocol;
     private final NodeId self;
-    private final StateMachine machine;
+    private final StateMachine stateMachine;
     private final LogSettings settings;
     private final RandomGenerator random;
     private Participant participant;
     private long incarnation;
-    private boolean isForgetful;
+    private boolean mayHaveLostVotes;
 
     /**
      * Starts, and brings the state machine to where the log ends.
      *
      * @param state what the disk holds, or a new one that has been stored there
-     * @param machine given the log's snapshot and entries at once, unless the node has yet to join
+     * @param stateMachine given the log's snapshot and entries at once, unless the node has yet to
+     *     join
      */
     public LogNode(
             Voter.Protocol protocol,
             NodeId self,
             DurableState state,
-            StateMachine machine,
+            StateMachine stateMachine,
             LogSettings settings,
             RandomGenerator random,
             long nowNanos) {
         this.protocol = protocol;
         this.self = self;
-        this.machine = machine;
+        this.stateMachine = stateMachine;
         this.settings = settings;
         this.random = random;
         this.incarnation = state.incarnation();
         this.participant =
-                new Participant(protocol, self, state, machine, settings, random, nowNanos);
+                new Participant(protocol, self, state, stateMachine, settings, random, nowNanos);
     }
 
     @Override
     public Effects receive(NodeId from, LogMessage message, long nowNanos) {
-        EffectsBuilder turn = new EffectsBuilder(nowNanos);
-        receive(from, message, turn);
-        return effects(turn);
+        EffectsBuilder effects = new EffectsBuilder(nowNanos);
+        receive(from, message, effects);
+        return finishInput(effects);
     }
 
-    private void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
-        int order = message.generation().compareTo(generation());
-        if (order == 0 && !isJoining()) {
-            participant.receive(from, message, turn);
+    private void receive(NodeId from, LogMessage message, EffectsBuilder effects) {
+        int generationOrder = message.generation().compareTo(generation());
+        if (generationOrder == 0 && !isJoining()) {
+            participant.receive(from, message, effects);
         } else {
             if (!isJoining() && !message.generation().equals(Generation.NONE)) {
-                turn.mark(LogEvent.OTHER_GENERATION);
+                effects.recordEvent(LogEvent.OTHER_GENERATION);
             }
-            if (order > 0) {
-                heardNewer(from, message, turn);
-            } else if (order < 0) {
-                heardOlder(from, message, turn);
+            if (generationOrder > 0) {
+                onNewerGeneration(from, message, effects);
+            } else if (generationOrder < 0) {
+                onOlderGeneration(from, message, effects);
             }
         }
     }
 
     /** The cluster lives on without this node: it asks for what the cluster says now. */
-    private void heardNewer(NodeId from, LogMessage message, EffectsBuilder turn) {
-        if (message instanceof Install install && participant.learner().hasAsked(from)) {
-            follow(from, install, turn);
+    private void onNewerGeneration(NodeId from, LogMessage message, EffectsBuilder effects) {
+        if (message instanceof Install install && participant.learner().isCatchingUpFrom(from)) {
+            adoptGeneration(from, install, effects);
         } else {
-            participant.learner().catchUp(from, turn);
+            participant.learner().catchUp(from, effects);
         }
     }
 
-    private void heardOlder(NodeId from, LogMessage message, EffectsBuilder turn) {
-        LogMessage answer =
+    private void onOlderGeneration(NodeId from, LogMessage message, EffectsBuilder effects) {
+        LogMessage reply =
                 message instanceof CatchUp
                         ? new Install(participant.log().snapshot())
                         : new Superseded(generation());
-        turn.send(from, answer);
+        effects.send(from, reply);
     }
 
     /** What its acceptor promised in the old generation means nothing in the new one. */
-    private void follow(NodeId from, Install install, EffectsBuilder turn) {
+    private void adoptGeneration(NodeId from, Install install, EffectsBuilder effects) {
         if (!isJoining()) {
-            turn.mark(LogEvent.GENERATION_ADOPTED);
+            effects.recordEvent(LogEvent.GENERATION_ADOPTED);
             incarnation = DurableState.newIncarnation(random);
         }
-        restart(install.snapshot(), turn);
-        participant.learner().catchUp(from, turn);
+        restart(install.snapshot(), effects);
+        participant.learner().catchUp(from, effects);
     }
 
-    private void restart(Snapshot known, EffectsBuilder turn) {
-        DurableState state = DurableState.fresh(known, incarnation);
-        participant.proposals().giveUp(turn);
+    private void restart(Snapshot snapshot, EffectsBuilder effects) {
+        DurableState state = DurableState.fresh(snapshot, incarnation);
+        participant.proposals().abandonAll(effects);
         participant =
-                new Participant(protocol, self, state, machine, settings, random, turn.nowNanos());
-        turn.persist(new StateWrite.Began(state));
-        turn.tell(new LogNotification.Installed(known.generation(), known.slot()));
+                new Participant(
+                        protocol, self, state, stateMachine, settings, random, effects.nowNanos());
+        effects.persist(new StateWrite.StateReplaced(state));
+        effects.addNotification(
+                new LogNotification.SnapshotInstalled(snapshot.generation(), snapshot.slot()));
     }
 
     @Override
-    public Effects forgot(long nowNanos) {
-        isForgetful = true;
-        return effects(new EffectsBuilder(nowNanos));
+    public Effects onRollbackDetected(long nowNanos) {
+        mayHaveLostVotes = true;
+        return finishInput(new EffectsBuilder(nowNanos));
     }
 
     /**
@@ -132,61 +135,61 @@ public final class LogNode implements ReplicatedLog {
      * only one has nobody who could admit another, and has promised nothing to anybody else. But
      * what it knows may be from before the others became voters.
      */
-    private Effects effects(EffectsBuilder turn) {
-        if (isForgetful && voters().size() > 1) {
-            isForgetful = false;
+    private Effects finishInput(EffectsBuilder effects) {
+        if (mayHaveLostVotes && voters().size() > 1) {
+            mayHaveLostVotes = false;
             incarnation = DurableState.newIncarnation(random);
-            restart(snapshot(), turn);
+            restart(snapshot(), effects);
         }
-        return turn.effects();
+        return effects.build();
     }
 
     @Override
-    public long tickNanos() {
+    public long tickIntervalNanos() {
         return settings.retryNanos() / TICKS_PER_RETRY;
     }
 
     @Override
-    public boolean isAtRest(long nowNanos) {
-        return !isJoining() && participant.isAtRest(nowNanos);
+    public boolean isIdle(long nowNanos) {
+        return !isJoining() && participant.isIdle(nowNanos);
     }
 
     @Override
     public Effects tick(long nowNanos) {
-        EffectsBuilder turn = new EffectsBuilder(nowNanos);
+        EffectsBuilder effects = new EffectsBuilder(nowNanos);
         if (isJoining()) {
-            participant.proposals().tick(turn);
-            participant.learner().tick(null, turn);
+            participant.proposals().tick(effects);
+            participant.learner().tick(null, effects);
         } else {
-            participant.tick(turn);
+            participant.tick(effects);
         }
-        return effects(turn);
+        return finishInput(effects);
     }
 
     @Override
-    public ProposalId nextId() {
-        return participant.nextId();
+    public ProposalId newProposalId() {
+        return participant.newProposalId();
     }
 
     @Override
     public Effects propose(Entry entry, long timeoutNanos, long nowNanos) {
-        EffectsBuilder turn = new EffectsBuilder(nowNanos);
-        participant.propose(entry, nowNanos + timeoutNanos, turn);
-        return effects(turn);
+        EffectsBuilder effects = new EffectsBuilder(nowNanos);
+        participant.propose(entry, nowNanos + timeoutNanos, effects);
+        return finishInput(effects);
     }
 
     @Override
-    public Effects confirm(long nowNanos) {
-        EffectsBuilder turn = new EffectsBuilder(nowNanos);
-        voter().confirm(turn);
-        return effects(turn);
+    public Effects confirmLeadership(long nowNanos) {
+        EffectsBuilder effects = new EffectsBuilder(nowNanos);
+        voter().confirmLeadership(effects);
+        return finishInput(effects);
     }
 
     @Override
     public Effects catchUp(NodeId peer, long nowNanos) {
-        EffectsBuilder turn = new EffectsBuilder(nowNanos);
-        participant.learner().catchUp(peer, turn);
-        return effects(turn);
+        EffectsBuilder effects = new EffectsBuilder(nowNanos);
+        participant.learner().catchUp(peer, effects);
+        return finishInput(effects);
     }
 
     @Override
@@ -208,8 +211,8 @@ public final class LogNode implements ReplicatedLog {
     }
 
     @Override
-    public LogSlot next() {
-        return participant.log().next();
+    public LogSlot nextSlot() {
+        return participant.log().nextSlot();
     }
 
     @Override
@@ -218,8 +221,8 @@ public final class LogNode implements ReplicatedLog {
     }
 
     @Override
-    public boolean mayVote() {
-        return participant.mayVote();
+    public boolean canVote() {
+        return participant.canVote();
     }
 
     @Override

@@ -6,40 +6,40 @@ package coterie.consensus.member;
  *
  * @param retryNanos how long to wait for a response before resending a request
  * @param heartbeatNanos how often the leader asks the voters to confirm its ballot
- * @param silenceNanos the election timeout: how long a leader may be silent before others campaign,
- *     and may go without a majority before it steps down; random jitter of up to the same length is
- *     added
+ * @param electionTimeoutNanos the election timeout: how long a leader may be silent before others
+ *     campaign, and may go without a majority before it steps down; random jitter of up to the same
+ *     length is added
  * @param backoffNanos the maximum backoff after a proposer's first failure; it doubles with each
  *     further failure, up to {@link #MAX_BACKOFF_DOUBLINGS} times
  * @param pollNanos how long a member may receive nothing before it polls a peer for missed entries
- * @param keptEntries how many recent entries are retained with a snapshot, for members that lag
+ * @param retainedEntries how many recent entries are retained with a snapshot, for members that lag
  *     slightly; a new snapshot is taken at twice this number
  * @param batchBytes the maximum bytes of entries per message, unless a single entry is larger
- * @param pendingProposals the maximum number of pending proposals at a node, local and forwarded
+ * @param maxPendingProposals the maximum number of pending proposals at a node, local and forwarded
  */
 public record LogSettings(
         long retryNanos,
         long heartbeatNanos,
-        long silenceNanos,
+        long electionTimeoutNanos,
         long backoffNanos,
         long pollNanos,
-        int keptEntries,
+        int retainedEntries,
         int batchBytes,
-        int pendingProposals) {
+        int maxPendingProposals) {
 
     /** How often the wait after a failure doubles. */
     public static final int MAX_BACKOFF_DOUBLINGS = 5;
 
-    private static final long MILLIS = 1_000_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** Good for nodes within some milliseconds of each other. */
     public static final LogSettings DEFAULT =
             new LogSettings(
-                    200 * MILLIS,
-                    500 * MILLIS,
-                    2_000 * MILLIS,
-                    200 * MILLIS,
-                    5_000 * MILLIS,
+                    200 * NANOS_PER_MILLI,
+                    500 * NANOS_PER_MILLI,
+                    2_000 * NANOS_PER_MILLI,
+                    200 * NANOS_PER_MILLI,
+                    5_000 * NANOS_PER_MILLI,
                     128,
                     1 << 20,
                     1_024);
@@ -49,12 +49,15 @@ public record LogSettings(
      *     longer than two heartbeats
      */
     public LogSettings {
-        long least =
+        long shortestNanos =
                 Math.min(Math.min(retryNanos, heartbeatNanos), Math.min(backoffNanos, pollNanos));
-        if (least <= 0 || keptEntries <= 0 || batchBytes <= 0 || pendingProposals <= 0) {
+        if (shortestNanos <= 0
+                || retainedEntries <= 0
+                || batchBytes <= 0
+                || maxPendingProposals <= 0) {
             throw new IllegalArgumentException("times and limits are above 0");
         }
-        if (silenceNanos < 2 * heartbeatNanos) {
+        if (electionTimeoutNanos < 2 * heartbeatNanos) {
             throw new IllegalArgumentException("a leader needs two heartbeats to be heard");
         }
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** The log messages that are common to all consensus protocols. */
 public sealed interface MemberMessage extends LogMessage {
     @Override
-    default boolean asksForVote() {
+    default boolean isVoteRequest() {
         return false;
     }
 
@@ -65,9 +65,10 @@ public sealed interface MemberMessage extends LogMessage {
      *
      * @param incarnation the incarnation recorded for the requester: its current one, or an earlier
      *     one
-     * @param own the sender's incarnation
+     * @param senderIncarnation the sender's incarnation
      */
-    record Enrolled(Generation generation, long incarnation, long own) implements MemberMessage {}
+    record Enrolled(Generation generation, long incarnation, long senderIncarnation)
+            implements MemberMessage {}
 
     /** Tells the recipient that its generation is obsolete. */
     record Superseded(Generation generation) implements MemberMessage {}

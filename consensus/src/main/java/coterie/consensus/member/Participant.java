@@ -29,41 +29,43 @@ import org.jspecify.annotations.Nullable;
 final class Participant {
 
     /** How many proposals a node sends at a time to the one that leads. */
-    private static final int PROPOSALS_AT_A_TIME = 16;
+    private static final int MAX_FORWARDED_PROPOSALS = 16;
 
     private final NodeId self;
-    private final DurableState start;
+    private final DurableState initialState;
     private final LogSettings settings;
     private final RandomGenerator random;
     private final Log log = new Log();
     private final PendingProposals proposals;
-    private final ElectionTimer leadership;
+    private final ElectionTimer electionTimer;
     private final Learner learner;
-    private final VoterContext seat;
+    private final VoterContext context;
     private final Enrolment enrolment;
     private final Voter voter;
     private final SortedMap<NodeId, Long> incarnations = new TreeMap<>();
-    private long forwardNanos;
+    private long lastForwardNanos;
 
     Participant(
             Voter.Protocol protocol,
             NodeId self,
             DurableState state,
-            StateMachine machine,
+            StateMachine stateMachine,
             LogSettings settings,
             RandomGenerator random,
             long nowNanos) {
         this.self = self;
-        this.start = state;
+        this.initialState = state;
         this.settings = settings;
         this.random = random;
-        this.forwardNanos = nowNanos;
-        proposals = new PendingProposals(log, settings.pendingProposals());
-        leadership = new ElectionTimer(settings, random, nowNanos);
-        learner = new Learner(self, state, log, machine, proposals, leadership, settings, random);
+        this.lastForwardNanos = nowNanos;
+        proposals = new PendingProposals(log, settings.maxPendingProposals());
+        electionTimer = new ElectionTimer(settings, random, nowNanos);
+        learner =
+                new Learner(
+                        self, state, log, stateMachine, proposals, electionTimer, settings, random);
 
         enrolment = new Enrolment(self, state, log, settings, nowNanos);
-        seat =
+        context =
                 new VoterContext(
                         self,
                         state.generation(),
@@ -72,14 +74,14 @@ final class Participant {
                         learner,
                         enrolment,
                         proposals,
-                        leadership,
+                        electionTimer,
                         settings,
                         random);
-        voter = protocol.open(seat, state);
+        voter = protocol.open(context, state);
     }
 
     Generation generation() {
-        return start.generation();
+        return initialState.generation();
     }
 
     Log log() {
@@ -90,8 +92,8 @@ final class Participant {
         return voter;
     }
 
-    ProposalId nextId() {
-        return seat.nextId();
+    ProposalId newProposalId() {
+        return context.newProposalId();
     }
 
     Learner learner() {
@@ -102,119 +104,125 @@ final class Participant {
         return proposals;
     }
 
-    boolean mayVote() {
-        return enrolment.mayVote();
+    boolean canVote() {
+        return enrolment.canVote();
     }
 
     /** Who leads, as far as this node knows. */
     @Nullable NodeId leader(long nowNanos) {
-        return voter.isLeading() ? self : leadership.leader(nowNanos);
+        return voter.isLeading() ? self : electionTimer.leader(nowNanos);
     }
 
-    /** Under which incarnation a member was last heard of; {@link Voters#UNKNOWN} if never. */
+    /**
+     * Under which incarnation a member was last heard of; {@link Voters#UNKNOWN_INCARNATION} if
+     * never.
+     */
     long incarnationOf(NodeId member) {
         return member.equals(self)
-                ? start.incarnation()
+                ? initialState.incarnation()
                 : incarnations.getOrDefault(member, log.voters().incarnationOf(member));
     }
 
-    void tick(EffectsBuilder turn) {
-        proposals.tick(turn);
-        enrolment.tick(turn);
-        voter.tick(turn);
+    void tick(EffectsBuilder effects) {
+        proposals.tick(effects);
+        enrolment.tick(effects);
+        voter.tick(effects);
         if (!voter.isLeading()) {
-            learner.tick(leader(turn.nowNanos()), turn);
+            learner.tick(leader(effects.nowNanos()), effects);
         }
-        if (turn.nowNanos() - forwardNanos >= settings.retryNanos()) {
-            forward(turn);
+        if (effects.nowNanos() - lastForwardNanos >= settings.retryNanos()) {
+            forwardProposals(effects);
         }
-        voter.resume(turn);
+        voter.afterInput(effects);
     }
 
     /** A voter that misses a heartbeat may soon have to lead, at a moment drawn at random. */
-    boolean isAtRest(long nowNanos) {
-        boolean missesHeartbeat =
-                mayVote()
+    boolean isIdle(long nowNanos) {
+        boolean isHeartbeatOverdue =
+                canVote()
                         && !voter.isLeading()
-                        && nowNanos - leadership.heardNanos() >= 2 * settings.heartbeatNanos();
-        return proposals.isEmpty() && leader(nowNanos) != null && !missesHeartbeat;
+                        && nowNanos - electionTimer.lastLeaderContactNanos()
+                                >= 2 * settings.heartbeatNanos();
+        return proposals.isEmpty() && leader(nowNanos) != null && !isHeartbeatOverdue;
     }
 
     /** One of this node's own. */
-    void propose(Entry entry, long deadlineNanos, EffectsBuilder turn) {
-        proposals.add(entry, deadlineNanos, turn);
-        forward(turn);
-        voter.resume(turn);
+    void propose(Entry entry, long deadlineNanos, EffectsBuilder effects) {
+        proposals.addLocal(entry, deadlineNanos, effects);
+        forwardProposals(effects);
+        voter.afterInput(effects);
     }
 
     /**
      * Sends what this node wants to see proposed to the one that leads; where none is known, a
      * voter waits until it has had time to lead itself, and others ask any voter.
      */
-    private void forward(EffectsBuilder turn) {
-        forwardNanos = turn.nowNanos();
-        NodeId leader = leader(turn.nowNanos());
+    private void forwardProposals(EffectsBuilder effects) {
+        lastForwardNanos = effects.nowNanos();
+        NodeId leader = leader(effects.nowNanos());
         List<NodeId> voters = log.voters().without(self).nodes();
         NodeId target = leader;
-        if (leader == null && !enrolment.mayVote() && !voters.isEmpty()) {
+        if (leader == null && !enrolment.canVote() && !voters.isEmpty()) {
             target = voters.get(random.nextInt(voters.size()));
         }
         if (target != null && !target.equals(self)) {
-            for (Entry entry : proposals.own(PROPOSALS_AT_A_TIME)) {
-                turn.send(target, new Propose(generation(), entry));
+            for (Entry entry : proposals.localEntriesToForward(MAX_FORWARDED_PROPOSALS)) {
+                effects.send(target, new Propose(generation(), entry));
             }
         }
     }
 
-    void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
-        if (message instanceof MemberMessage ofAll) {
-            take(from, ofAll, turn);
+    void receive(NodeId from, LogMessage message, EffectsBuilder effects) {
+        if (message instanceof MemberMessage memberMessage) {
+            onMemberMessage(from, memberMessage, effects);
         } else {
-            voter.receive(from, message, turn);
+            voter.receive(from, message, effects);
         }
-        voter.resume(turn);
+        voter.afterInput(effects);
     }
 
-    private void take(NodeId from, MemberMessage message, EffectsBuilder turn) {
+    private void onMemberMessage(NodeId from, MemberMessage message, EffectsBuilder effects) {
         switch (message) {
-            case Propose propose -> proposed(from, propose.entry(), turn);
+            case Propose propose -> onForwardedProposal(from, propose.entry(), effects);
             case CatchUp catchUp -> {
-                note(from, catchUp.incarnation());
-                learner.teach(from, catchUp.slot(), leader(turn.nowNanos()), turn);
+                recordIncarnation(from, catchUp.incarnation());
+                learner.sendMissingEntries(
+                        from, catchUp.slot(), leader(effects.nowNanos()), effects);
             }
-            case Entries entries -> learner.entries(from, entries, turn);
-            case Install install -> learner.install(from, install, turn);
+            case Entries entries -> learner.onEntries(from, entries, effects);
+            case Install install -> learner.onInstall(from, install, effects);
             case Enrol enrol -> {
-                if (LogSlot.FIRST.isBefore(log.next())) {
-                    learner.teach(from, LogSlot.FIRST, leader(turn.nowNanos()), turn);
+                if (LogSlot.FIRST.isBefore(log.nextSlot())) {
+                    learner.sendMissingEntries(
+                            from, LogSlot.FIRST, leader(effects.nowNanos()), effects);
                 } else {
-                    enrolment.asked(from, enrol, turn);
+                    enrolment.onEnrolRequest(from, enrol, effects);
                 }
             }
-            case Enrolled enrolled -> enrolment.answered(from, enrolled, turn);
-            case Superseded _ -> turn.mark(LogEvent.STALE_ANSWER);
+            case Enrolled enrolled -> enrolment.onEnrolReply(from, enrolled, effects);
+            case Superseded _ -> effects.recordEvent(LogEvent.STALE_ANSWER);
         }
     }
 
-    private void note(NodeId member, long incarnation) {
-        if (learner.audience().contains(member)) {
+    private void recordIncarnation(NodeId member, long incarnation) {
+        if (learner.peers().contains(member)) {
             incarnations.put(member, incarnation);
-            incarnations.keySet().retainAll(learner.audience());
+            incarnations.keySet().retainAll(learner.peers());
         }
     }
 
-    private void proposed(NodeId from, Entry entry, EffectsBuilder turn) {
-        SortedSet<NodeId> members = learner.audience();
+    private void onForwardedProposal(NodeId from, Entry entry, EffectsBuilder effects) {
+        SortedSet<NodeId> members = learner.peers();
         if (!entry.id().proposer().equals(from)) {
-            turn.mark(LogEvent.FORGED_PROPOSAL);
+            effects.recordEvent(LogEvent.FORGED_PROPOSAL);
         } else if (!members.contains(from)) {
-            turn.mark(LogEvent.NOT_A_VOTER);
-        } else if (voter.isLeading() || leader(turn.nowNanos()) == null) {
-            long deadlineNanos = turn.nowNanos() + settings.silenceNanos();
-            proposals.relay(entry, deadlineNanos, turn);
+            effects.recordEvent(LogEvent.NOT_A_VOTER);
+        } else if (voter.isLeading() || leader(effects.nowNanos()) == null) {
+            long deadlineNanos = effects.nowNanos() + settings.electionTimeoutNanos();
+            proposals.addWithoutNotification(entry, deadlineNanos, effects);
         } else {
             // Not sent on: two that each take the other for the leader would never stop.
-            learner.teach(from, log.next(), leader(turn.nowNanos()), turn);
+            learner.sendMissingEntries(from, log.nextSlot(), leader(effects.nowNanos()), effects);
         }
     }
 }

@@ -22,60 +22,60 @@ import org.jspecify.annotations.Nullable;
 public final class PendingProposals {
 
     private final Log log;
-    private final int most;
+    private final int capacity;
     private final Map<ProposalId, Pending> pending = new LinkedHashMap<>();
 
-    PendingProposals(Log log, int most) {
+    PendingProposals(Log log, int capacity) {
         this.log = log;
-        this.most = most;
+        this.capacity = capacity;
     }
 
     private static final class Pending {
         final Entry entry;
         final long deadlineNanos;
-        final boolean own;
-        boolean told;
+        final boolean isLocal;
+        boolean wasSent;
 
-        Pending(Entry entry, long deadlineNanos, boolean own) {
+        Pending(Entry entry, long deadlineNanos, boolean isLocal) {
             this.entry = entry;
             this.deadlineNanos = deadlineNanos;
-            this.own = own;
+            this.isLocal = isLocal;
         }
     }
 
     /** Takes one of this node's own, whose outcome it will tell. */
-    void add(Entry entry, long deadlineNanos, EffectsBuilder turn) {
-        if (!put(new Pending(entry, deadlineNanos, true), turn)) {
-            turn.tell(new ProposalOutcome.Refused(entry.id(), Cause.FULL));
+    void addLocal(Entry entry, long deadlineNanos, EffectsBuilder effects) {
+        if (!put(new Pending(entry, deadlineNanos, true), effects)) {
+            effects.addNotification(new ProposalOutcome.Rejected(entry.id(), Cause.FULL));
         }
     }
 
     /** Takes somebody else's, or one that nobody waits for. */
-    public void relay(Entry entry, long deadlineNanos, EffectsBuilder turn) {
-        put(new Pending(entry, deadlineNanos, false), turn);
+    public void addWithoutNotification(Entry entry, long deadlineNanos, EffectsBuilder effects) {
+        put(new Pending(entry, deadlineNanos, false), effects);
     }
 
     boolean isEmpty() {
         return pending.isEmpty();
     }
 
-    private boolean put(Pending proposal, EffectsBuilder turn) {
+    private boolean put(Pending proposal, EffectsBuilder effects) {
         ProposalId id = proposal.entry.id();
-        if (pending.size() >= most && !pending.containsKey(id)) {
-            turn.mark(LogEvent.PROPOSALS_FULL);
+        if (pending.size() >= capacity && !pending.containsKey(id)) {
+            effects.recordEvent(LogEvent.PROPOSALS_FULL);
             return false;
         }
-        if (log.find(id) == null) {
+        if (log.findChosen(id) == null) {
             pending.putIfAbsent(id, proposal);
         }
         return true;
     }
 
     /** The first that waits and suits whoever leads. */
-    public @Nullable Entry next(Predicate<Entry> suits) {
+    public @Nullable Entry nextToSend(Predicate<Entry> filter) {
         for (Pending proposal : pending.values()) {
-            if (suits.test(proposal.entry)) {
-                proposal.told = true;
+            if (filter.test(proposal.entry)) {
+                proposal.wasSent = true;
                 return proposal.entry;
             }
         }
@@ -83,11 +83,11 @@ public final class PendingProposals {
     }
 
     /** The first so many of this node's own, to be sent to whoever leads. */
-    List<Entry> own(int limit) {
+    List<Entry> localEntriesToForward(int limit) {
         List<Entry> entries = new ArrayList<>();
         for (Pending proposal : pending.values()) {
-            if (proposal.own && entries.size() < limit) {
-                proposal.told = true;
+            if (proposal.isLocal && entries.size() < limit) {
+                proposal.wasSent = true;
                 entries.add(proposal.entry);
             }
         }
@@ -95,7 +95,7 @@ public final class PendingProposals {
     }
 
     /** Whether a change to these voters waits already. */
-    public boolean changesTo(Voters voters) {
+    public boolean hasVoterChangeTo(Voters voters) {
         return pending.values().stream()
                 .anyMatch(proposal ->
                         proposal.entry instanceof Entry.ChangeVoters change
@@ -103,33 +103,37 @@ public final class PendingProposals {
     }
 
     /** The log has grown by an entry. */
-    void learned(LogNotification.Learned learned, EffectsBuilder turn) {
+    void onLearned(LogNotification.Learned learned, EffectsBuilder effects) {
         Pending chosen = pending.remove(learned.entry().id());
         if (chosen != null) {
-            tell(chosen, turn, outcome(learned.entry().id(), learned.slot(), learned.effective()));
+            notifyIfLocal(
+                    chosen,
+                    effects,
+                    outcome(learned.entry().id(), learned.slot(), learned.effective()));
         }
         for (Pending proposal : List.copyOf(pending.values())) {
-            if (proposal.entry.id().last().isBefore(log.next())) {
-                tell(proposal, turn, new ProposalOutcome.Ineffective(proposal.entry.id()));
+            if (proposal.entry.id().lastValidSlot().isBefore(log.nextSlot())) {
+                notifyIfLocal(
+                        proposal, effects, new ProposalOutcome.Ineffective(proposal.entry.id()));
                 pending.remove(proposal.entry.id());
             }
         }
     }
 
     /** The log has leapt forward. */
-    void installed(EffectsBuilder turn) {
+    void onSnapshotInstalled(EffectsBuilder effects) {
         for (Pending proposal : List.copyOf(pending.values())) {
             ProposalId id = proposal.entry.id();
-            Snapshot.Chosen chosen = log.find(id);
+            Snapshot.Chosen chosen = log.findChosen(id);
             if (chosen != null) {
-                tell(proposal, turn, outcome(id, chosen.slot(), chosen.effective()));
+                notifyIfLocal(proposal, effects, outcome(id, chosen.slot(), chosen.effective()));
                 pending.remove(id);
-            } else if (id.last().isBefore(log.next())) {
-                boolean surely = log.remembersSince(id);
-                tell(
+            } else if (id.lastValidSlot().isBefore(log.nextSlot())) {
+                boolean isKnownNotChosen = log.hasCompleteHistoryFor(id);
+                notifyIfLocal(
                         proposal,
-                        turn,
-                        surely
+                        effects,
+                        isKnownNotChosen
                                 ? new ProposalOutcome.Ineffective(id)
                                 : new ProposalOutcome.Unknown(id));
                 pending.remove(id);
@@ -144,33 +148,34 @@ public final class PendingProposals {
     }
 
     /** Lets go of those whose time is up. */
-    void tick(EffectsBuilder turn) {
+    void tick(EffectsBuilder effects) {
         for (Pending proposal : List.copyOf(pending.values())) {
-            if (turn.nowNanos() - proposal.deadlineNanos >= 0) {
-                giveUp(proposal, turn);
+            if (effects.nowNanos() - proposal.deadlineNanos >= 0) {
+                abandon(proposal, effects);
             }
         }
     }
 
     /** Lets go of all: the generation for which they were meant is over. */
-    void giveUp(EffectsBuilder turn) {
-        List.copyOf(pending.values()).forEach(proposal -> giveUp(proposal, turn));
+    void abandonAll(EffectsBuilder effects) {
+        List.copyOf(pending.values()).forEach(proposal -> abandon(proposal, effects));
     }
 
-    private void giveUp(Pending proposal, EffectsBuilder turn) {
+    private void abandon(Pending proposal, EffectsBuilder effects) {
         ProposalId id = proposal.entry.id();
         pending.remove(id);
-        tell(
+        notifyIfLocal(
                 proposal,
-                turn,
-                proposal.told
+                effects,
+                proposal.wasSent
                         ? new ProposalOutcome.Unknown(id)
-                        : new ProposalOutcome.Refused(id, Cause.NO_LEADER));
+                        : new ProposalOutcome.Rejected(id, Cause.NO_LEADER));
     }
 
-    private static void tell(Pending proposal, EffectsBuilder turn, ProposalOutcome outcome) {
-        if (proposal.own) {
-            turn.tell(outcome);
+    private static void notifyIfLocal(
+            Pending proposal, EffectsBuilder effects, ProposalOutcome outcome) {
+        if (proposal.isLocal) {
+            effects.addNotification(outcome);
         }
     }
 }

@@ -10,7 +10,7 @@ import coterie.ring.NodeId;
 public sealed interface StateWrite extends LogState.Write {
 
     /** Replaces the node's entire consensus state. */
-    record Began(DurableState state) implements StateWrite {}
+    record StateReplaced(DurableState state) implements StateWrite {}
 
     /** Replaces the voter's earlier votes. */
     record Voted(VoterState votes) implements StateWrite {}
@@ -21,13 +21,13 @@ public sealed interface StateWrite extends LogState.Write {
     /**
      * Replaces the last snapshot with a local snapshot or one from a peer.
      *
-     * @param keptFrom the first slot to retain; earlier entries are dropped, as is a vote that the
-     *     snapshot covers
+     * @param firstRetainedSlot the first slot to retain; earlier entries are dropped, as is a vote
+     *     that the snapshot covers
      */
-    record Snapshotted(Snapshot snapshot, LogSlot keptFrom) implements StateWrite {}
+    record Snapshotted(Snapshot snapshot, LogSlot firstRetainedSlot) implements StateWrite {}
 
     /** Records the incarnation under which an initial member was seen. */
-    record Noted(NodeId initialMember, long incarnation) implements StateWrite {}
+    record IncarnationSeen(NodeId initialMember, long incarnation) implements StateWrite {}
 
     /** Records that this initial member may vote. */
     record Enrolled() implements StateWrite {}

@@ -11,20 +11,20 @@ public interface Voter {
     /** A factory that creates a member's voter from its durable state. */
     @FunctionalInterface
     interface Protocol {
-        Voter open(VoterContext seat, DurableState found);
+        Voter open(VoterContext context, DurableState storedState);
     }
 
     /** Time has passed. */
-    void tick(EffectsBuilder turn);
+    void tick(EffectsBuilder effects);
 
     /** Takes a message of its own protocol and generation. */
-    void receive(NodeId from, LogMessage message, EffectsBuilder turn);
+    void receive(NodeId from, LogMessage message, EffectsBuilder effects);
 
     /** Goes on after each input, which may have changed the log or the proposals. */
-    void resume(EffectsBuilder turn);
+    void afterInput(EffectsBuilder effects);
 
-    /** See {@link coterie.consensus.ReplicatedLog#confirm}. */
-    void confirm(EffectsBuilder turn);
+    /** See {@link coterie.consensus.ReplicatedLog#confirmLeadership}. */
+    void confirmLeadership(EffectsBuilder effects);
 
     /** As far as it knows. */
     boolean isLeading();

@@ -14,11 +14,11 @@ public record VoterContext(
         Learner learner,
         Enrolment enrolment,
         PendingProposals proposals,
-        ElectionTimer leadership,
+        ElectionTimer electionTimer,
         LogSettings settings,
         RandomGenerator random) {
     /** A name for a proposal that is born now. */
-    public ProposalId nextId() {
-        return new ProposalId(self, random.nextLong(), log.next().plus(-1));
+    public ProposalId newProposalId() {
+        return new ProposalId(self, random.nextLong(), log.nextSlot().plus(-1));
     }
 }

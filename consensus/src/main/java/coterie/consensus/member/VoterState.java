@@ -10,7 +10,7 @@ public interface VoterState {
     }
 
     /** What is still needed once all slots before this one are learned. */
-    default VoterState from(LogSlot next) {
+    default VoterState discardBefore(LogSlot nextSlot) {
         return this;
     }
 }

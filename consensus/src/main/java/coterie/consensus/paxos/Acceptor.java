@@ -63,24 +63,24 @@ final class Acceptor {
 
     /** Its vote in the next slot, if it has cast it. */
     @Nullable Vote accepted() {
-        return accepted != null && accepted.slot().equals(log.next()) ? accepted : null;
+        return accepted != null && accepted.slot().equals(log.nextSlot()) ? accepted : null;
     }
 
     /** Phase 1. */
-    void prepare(NodeId proposer, Prepare request, EffectsBuilder turn) {
-        if (allows(request.ballot(), proposer, turn)) {
-            promise(request.ballot(), turn);
-            turn.send(
+    void prepare(NodeId proposer, Prepare request, EffectsBuilder effects) {
+        if (checkBallotOrReject(request.ballot(), proposer, effects)) {
+            promise(request.ballot(), effects);
+            effects.send(
                     proposer,
-                    new Promise(generation, log.next(), promised, incarnation, accepted()));
+                    new Promise(generation, log.nextSlot(), promised, incarnation, accepted()));
         }
     }
 
     /** Promises; its own node's proposer has it do so before it uses a ballot of its own. */
-    void promise(Ballot ballot, EffectsBuilder turn) {
+    void promise(Ballot ballot, EffectsBuilder effects) {
         if (promised.isBelow(ballot)) {
             promised = ballot;
-            turn.persist(new StateWrite.Voted(new AcceptorState(ballot, accepted())));
+            effects.persist(new StateWrite.Voted(new AcceptorState(ballot, accepted())));
         }
     }
 
@@ -89,42 +89,44 @@ final class Acceptor {
      *
      * @throws IllegalStateException where a ballot is used for two entries: the proposer is broken
      */
-    void accept(NodeId proposer, Accept request, EffectsBuilder turn) {
-        if (allows(request.ballot(), proposer, turn)) {
-            Vote vote = new Vote(log.next(), request.ballot(), request.entry());
-            Vote before = accepted();
-            if (before != null && before.ballot().equals(vote.ballot()) && !before.equals(vote)) {
+    void accept(NodeId proposer, Accept request, EffectsBuilder effects) {
+        if (checkBallotOrReject(request.ballot(), proposer, effects)) {
+            Vote vote = new Vote(log.nextSlot(), request.ballot(), request.entry());
+            Vote previousVote = accepted();
+            if (previousVote != null
+                    && previousVote.ballot().equals(vote.ballot())
+                    && !previousVote.equals(vote)) {
                 throw new IllegalStateException(
-                        "two entries in one ballot: " + before + ", " + vote);
+                        "two entries in one ballot: " + previousVote + ", " + vote);
             }
-            if (!vote.equals(before)) {
+            if (!vote.equals(previousVote)) {
                 promised = vote.ballot();
                 accepted = vote;
-                turn.persist(new StateWrite.Voted(new AcceptorState(promised, vote)));
+                effects.persist(new StateWrite.Voted(new AcceptorState(promised, vote)));
             }
-            turn.send(proposer, new Accepted(generation, vote.slot(), promised, incarnation));
+            effects.send(proposer, new Accepted(generation, vote.slot(), promised, incarnation));
         }
     }
 
     /** Says that it has promised nothing higher. */
-    void confirm(NodeId proposer, Confirm request, EffectsBuilder turn) {
-        if (allows(request.ballot(), proposer, turn)) {
-            turn.send(
+    void confirm(NodeId proposer, Confirm request, EffectsBuilder effects) {
+        if (checkBallotOrReject(request.ballot(), proposer, effects)) {
+            effects.send(
                     proposer,
                     new Confirmed(
                             generation,
-                            log.next(),
+                            log.nextSlot(),
                             request.ballot(),
                             incarnation,
                             request.round()));
         }
     }
 
-    private boolean allows(Ballot ballot, NodeId proposer, EffectsBuilder turn) {
+    private boolean checkBallotOrReject(Ballot ballot, NodeId proposer, EffectsBuilder effects) {
         boolean allowed = !ballot.isBelow(promised);
         if (!allowed) {
-            turn.mark(LogEvent.BALLOT_REFUSED);
-            turn.send(proposer, new Refuse(generation, log.next(), ballot, promised));
+            effects.recordEvent(LogEvent.BALLOT_REFUSED);
+            effects.send(proposer, new Refuse(generation, log.nextSlot(), ballot, promised));
         }
         return allowed;
     }

@@ -19,13 +19,13 @@ public record AcceptorState(Ballot promised, @Nullable Vote accepted) implements
     }
 
     /** The same, but that equal states are equal objects. */
-    public VoterState asVotes() {
+    public VoterState normalized() {
         return equals(FRESH) ? VoterState.None.NONE : this;
     }
 
     @Override
-    public VoterState from(LogSlot next) {
-        return accepted != null && accepted.slot().isBefore(next)
+    public VoterState discardBefore(LogSlot nextSlot) {
+        return accepted != null && accepted.slot().isBefore(nextSlot)
                 ? new AcceptorState(promised, null)
                 : this;
     }

@@ -30,8 +30,8 @@ public record Ballot(long round, NodeId node) implements Comparable<Ballot> {
     }
 
     /** The greater of two. */
-    static Ballot max(Ballot one, Ballot other) {
-        return one.isBelow(other) ? other : one;
+    static Ballot max(Ballot first, Ballot second) {
+        return first.isBelow(second) ? second : first;
     }
 
     /** Orders by round, then by node. */

@@ -50,57 +50,58 @@ public final class ForcedRecovery {
         if (voters.isEmpty() || !survivors.keySet().containsAll(voters)) {
             throw new IllegalArgumentException("voters " + voters + " of " + survivors.keySet());
         }
-        DurableState longest = longest(survivors);
-        survivors.values().forEach(survivor -> mustAgree(longest, survivor));
-        Log log = replayed(longest);
+        DurableState longest = longestLog(survivors);
+        survivors.values().forEach(survivor -> requireConsistentLogs(longest, survivor));
+        Log log = replay(longest);
         SortedMap<LogSlot, Entry> entries = new TreeMap<>(longest.entries());
         Vote vote = highestVote(survivors, longest);
         if (vote != null) {
-            entries.put(log.next(), vote.entry());
+            entries.put(log.nextSlot(), vote.entry());
             log.append(vote.entry());
         }
         SortedMap<NodeId, Long> incarnations = new TreeMap<>();
-        Voters decreed = Voters.NOBODY;
+        Voters newVoters = Voters.EMPTY;
         for (NodeId node : survivors.keySet()) {
             long incarnation = DurableState.newIncarnation(random);
             incarnations.put(node, incarnation);
-            decreed = voters.contains(node) ? decreed.with(node, incarnation) : decreed;
+            newVoters = voters.contains(node) ? newVoters.with(node, incarnation) : newVoters;
         }
         NodeId proposer = incarnations.firstKey();
         for (Bytes command : commands) {
-            Entry entry = new Entry.Command(id(proposer, log, random), command);
-            entries.put(log.next(), entry);
+            Entry entry = new Entry.Command(newProposalId(proposer, log, random), command);
+            entries.put(log.nextSlot(), entry);
             log.append(entry);
         }
-        ProposalId id = id(proposer, log, random);
-        entries.put(log.next(), new Entry.ChangeVoters(id, log.voters(), decreed));
-        return founded(
+        ProposalId id = newProposalId(proposer, log, random);
+        entries.put(log.nextSlot(), new Entry.ChangeVoters(id, log.voters(), newVoters));
+        return statesForNewGeneration(
                 longest.generation().next(random.nextLong()), longest, entries, incarnations);
     }
 
-    private static ProposalId id(NodeId proposer, Log log, RandomGenerator random) {
-        return new ProposalId(proposer, random.nextLong(), log.next().plus(-1));
+    private static ProposalId newProposalId(NodeId proposer, Log log, RandomGenerator random) {
+        return new ProposalId(proposer, random.nextLong(), log.nextSlot().plus(-1));
     }
 
-    private static DurableState longest(Map<NodeId, DurableState> survivors) {
+    private static DurableState longestLog(Map<NodeId, DurableState> survivors) {
         Comparator<DurableState> order =
-                Comparator.comparing(DurableState::generation).thenComparing(DurableState::next);
+                Comparator.comparing(DurableState::generation)
+                        .thenComparing(DurableState::nextSlot);
         return survivors.values().stream().max(order).orElseThrow();
     }
 
-    private static void mustAgree(DurableState longest, DurableState other) {
+    private static void requireConsistentLogs(DurableState longest, DurableState other) {
         if (other.generation().equals(longest.generation())) {
             other.entries()
                     .forEach((slot, entry) -> {
-                        Entry known = longest.entries().getOrDefault(slot, entry);
-                        if (!known.equals(entry)) {
+                        Entry expectedEntry = longest.entries().getOrDefault(slot, entry);
+                        if (!expectedEntry.equals(entry)) {
                             throw new IllegalStateException("two entries in slot " + slot);
                         }
                     });
         }
     }
 
-    private static Log replayed(DurableState state) {
+    private static Log replay(DurableState state) {
         Log log = new Log();
         log.install(state.snapshot());
         state.entries().tailMap(state.snapshot().slot().next()).values().forEach(log::append);
@@ -114,7 +115,7 @@ public final class ForcedRecovery {
             Vote vote = AcceptorState.of(survivor).accepted();
             if (vote != null
                     && survivor.generation().equals(longest.generation())
-                    && vote.slot().equals(longest.next())
+                    && vote.slot().equals(longest.nextSlot())
                     && (highest == null || highest.ballot().isBelow(vote.ballot()))) {
                 highest = vote;
             }
@@ -122,7 +123,7 @@ public final class ForcedRecovery {
         return highest;
     }
 
-    private static SortedMap<NodeId, DurableState> founded(
+    private static SortedMap<NodeId, DurableState> statesForNewGeneration(
             Generation generation,
             DurableState longest,
             SortedMap<LogSlot, Entry> entries,
@@ -136,7 +137,7 @@ public final class ForcedRecovery {
                                 false,
                                 new TreeMap<>(),
                                 VoterState.None.NONE,
-                                longest.snapshot().in(generation),
+                                longest.snapshot().withGeneration(generation),
                                 entries)));
         return states;
     }

@@ -17,43 +17,43 @@ final class LeadershipCheck {
 
     private final RandomGenerator random;
     private long round;
-    private long beganNanos;
-    private @Nullable Majority confirmed;
-    private boolean wanted;
-    private long sinceNanos;
+    private long roundStartNanos;
+    private @Nullable Majority confirmations;
+    private boolean nextRoundRequested;
+    private long confirmedAtNanos;
 
     /**
      * @param nowNanos when a majority promised the ballot
      */
     LeadershipCheck(RandomGenerator random, long nowNanos) {
         this.random = random;
-        this.sinceNanos = nowNanos;
-        this.beganNanos = nowNanos;
+        this.confirmedAtNanos = nowNanos;
+        this.roundStartNanos = nowNanos;
     }
 
     /** Since when a majority has surely held to the ballot. */
-    long sinceNanos() {
-        return sinceNanos;
+    long confirmedAtNanos() {
+        return confirmedAtNanos;
     }
 
     /** When the last round began. */
-    long beganNanos() {
-        return beganNanos;
+    long roundStartNanos() {
+        return roundStartNanos;
     }
 
     /** Whether a round may begin now. If not, one is wanted as soon as the present one ends. */
-    boolean mayBegin() {
-        wanted = confirmed != null;
-        return !wanted;
+    boolean requestRound() {
+        nextRoundRequested = confirmations != null;
+        return !nextRoundRequested;
     }
 
     /** Begins a round, and gives up one in progress: an answer to it counts no more. */
-    void begin(Voters voters, long nowNanos) {
+    void startRound(Voters voters, long nowNanos) {
         // Random, so that an answer to an earlier life of this node does not pass for one to this.
         round = random.nextLong();
-        beganNanos = nowNanos;
-        confirmed = new Majority(voters);
-        wanted = false;
+        roundStartNanos = nowNanos;
+        confirmations = new Majority(voters);
+        nextRoundRequested = false;
     }
 
     /** The round in progress, or the last one. */
@@ -62,25 +62,26 @@ final class LeadershipCheck {
     }
 
     /** Whether a further round was asked for while this one was in progress. */
-    boolean isWanted() {
-        return wanted;
+    boolean isNextRoundRequested() {
+        return nextRoundRequested;
     }
 
     /**
      * A voter confirms.
      *
-     * @return whether the round has ended by that, so that {@link #sinceNanos} is its beginning
+     * @return whether the round has ended by that, so that {@link #confirmedAtNanos} is its
+     *     beginning
      */
-    boolean add(NodeId node, long incarnation, long answeredRound) {
-        if (confirmed == null || answeredRound != round) {
+    boolean recordConfirmation(NodeId node, long incarnation, long replyRound) {
+        if (confirmations == null || replyRound != round) {
             return false;
         }
-        confirmed.add(node, incarnation);
-        if (!confirmed.isReached()) {
+        confirmations.add(node, incarnation);
+        if (!confirmations.isReached()) {
             return false;
         }
-        confirmed = null;
-        sinceNanos = beganNanos;
+        confirmations = null;
+        confirmedAtNanos = roundStartNanos;
         return true;
     }
 }

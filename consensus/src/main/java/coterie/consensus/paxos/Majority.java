@@ -14,7 +14,7 @@ import java.util.TreeMap;
 final class Majority {
 
     private final Voters voters;
-    private final SortedMap<NodeId, Long> answered = new TreeMap<>();
+    private final SortedMap<NodeId, Long> responders = new TreeMap<>();
 
     Majority(Voters voters) {
         this.voters = voters;
@@ -23,22 +23,22 @@ final class Majority {
     /** Counts an answer, once. */
     void add(NodeId node, long incarnation) {
         if (voters.admits(node, incarnation)) {
-            answered.putIfAbsent(node, incarnation);
+            responders.putIfAbsent(node, incarnation);
         }
     }
 
     /** Whether more than half of them have. */
     boolean isReached() {
-        return answered.size() >= voters.majority();
+        return responders.size() >= voters.majority();
     }
 
     /** Who has not yet, in order. */
-    List<NodeId> missing() {
-        return voters.nodes().stream().filter(node -> !answered.containsKey(node)).toList();
+    List<NodeId> pendingVoters() {
+        return voters.nodes().stream().filter(node -> !responders.containsKey(node)).toList();
     }
 
     /** Who has, under which incarnation. */
-    SortedMap<NodeId, Long> answered() {
-        return Collections.unmodifiableSortedMap(answered);
+    SortedMap<NodeId, Long> responders() {
+        return Collections.unmodifiableSortedMap(responders);
     }
 }

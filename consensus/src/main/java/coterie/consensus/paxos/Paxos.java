@@ -27,18 +27,18 @@ import coterie.ring.NodeId;
  * ignored.
  */
 public final class Paxos implements Voter {
-    private final VoterContext seat;
+    private final VoterContext context;
     private final NodeId self;
     private final Log log;
     private final Acceptor acceptor;
     private final Proposer proposer;
 
-    public Paxos(VoterContext seat, DurableState found) {
-        this.seat = seat;
-        this.self = seat.self();
-        this.log = seat.log();
-        this.acceptor = new Acceptor(found, log);
-        this.proposer = new Proposer(seat, acceptor);
+    public Paxos(VoterContext context, DurableState storedState) {
+        this.context = context;
+        this.self = context.self();
+        this.log = context.log();
+        this.acceptor = new Acceptor(storedState, log);
+        this.proposer = new Proposer(context, acceptor);
     }
 
     Proposer proposer() {
@@ -46,18 +46,18 @@ public final class Paxos implements Voter {
     }
 
     @Override
-    public void tick(EffectsBuilder turn) {
-        proposer.tick(turn);
+    public void tick(EffectsBuilder effects) {
+        proposer.tick(effects);
     }
 
     @Override
-    public void resume(EffectsBuilder turn) {
-        proposer.resume(turn);
+    public void afterInput(EffectsBuilder effects) {
+        proposer.afterInput(effects);
     }
 
     @Override
-    public void confirm(EffectsBuilder turn) {
-        proposer.confirm(turn);
+    public void confirmLeadership(EffectsBuilder effects) {
+        proposer.confirmLeadership(effects);
     }
 
     @Override
@@ -66,94 +66,95 @@ public final class Paxos implements Voter {
     }
 
     @Override
-    public void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
+    public void receive(NodeId from, LogMessage message, EffectsBuilder effects) {
         switch ((PaxosMessage) message) {
-            case PaxosRequest request -> asked(from, request, turn);
-            case PaxosResponse answer -> answered(from, answer, turn);
+            case PaxosRequest request -> onRequest(from, request, effects);
+            case PaxosResponse response -> onResponse(from, response, effects);
             case Chosen chosen -> {
                 if (chosen.ballot().node().equals(from)) {
-                    seat.learner().chosen(from, chosen.slot(), chosen.entry(), turn);
+                    context.learner().onChosen(from, chosen.slot(), chosen.entry(), effects);
                 } else {
-                    turn.mark(LogEvent.FORGED_BALLOT);
+                    effects.recordEvent(LogEvent.FORGED_BALLOT);
                 }
             }
         }
     }
 
-    private void asked(NodeId from, PaxosRequest request, EffectsBuilder turn) {
+    private void onRequest(NodeId from, PaxosRequest request, EffectsBuilder effects) {
         if (!request.ballot().node().equals(from)) {
-            turn.mark(LogEvent.FORGED_BALLOT);
-        } else if (log.next().isBefore(request.slot())) {
-            seat.learner().catchUp(from, turn);
-        } else if (request.slot().isBefore(log.next())) {
-            seat.learner()
-                    .teach(
+            effects.recordEvent(LogEvent.FORGED_BALLOT);
+        } else if (log.nextSlot().isBefore(request.slot())) {
+            context.learner().catchUp(from, effects);
+        } else if (request.slot().isBefore(log.nextSlot())) {
+            context.learner()
+                    .sendMissingEntries(
                             from,
                             request.slot(),
-                            isLeading() ? self : seat.leadership().leader(turn.nowNanos()),
-                            turn);
+                            isLeading() ? self : context.electionTimer().leader(effects.nowNanos()),
+                            effects);
         } else if (!log.voters().contains(from) || !log.voters().contains(self)) {
-            turn.mark(LogEvent.NOT_A_VOTER);
-        } else if (seat.enrolment().mayVote()) {
-            vote(from, request, turn);
+            effects.recordEvent(LogEvent.NOT_A_VOTER);
+        } else if (context.enrolment().canVote()) {
+            dispatchToAcceptor(from, request, effects);
         } else if (!log.voters().isBootstrapping()) {
-            turn.send(
+            effects.send(
                     from,
                     new Unadmitted(
-                            seat.generation(),
+                            context.generation(),
                             request.slot(),
                             request.ballot(),
-                            seat.incarnation()));
+                            context.incarnation()));
         }
     }
 
-    private void vote(NodeId from, PaxosRequest request, EffectsBuilder turn) {
+    private void dispatchToAcceptor(NodeId from, PaxosRequest request, EffectsBuilder effects) {
         if (!from.equals(self) && !request.ballot().isBelow(acceptor.promised())) {
             if (request instanceof Prepare) {
-                seat.leadership().postpone(turn.nowNanos());
+                context.electionTimer().postpone(effects.nowNanos());
             } else {
-                seat.leadership().heard(from, turn.nowNanos());
+                context.electionTimer().onLeaderMessage(from, effects.nowNanos());
             }
         }
         switch (request) {
-            case Prepare prepare -> acceptor.prepare(from, prepare, turn);
-            case Accept accept -> acceptor.accept(from, accept, turn);
-            case Confirm confirm -> acceptor.confirm(from, confirm, turn);
+            case Prepare prepare -> acceptor.prepare(from, prepare, effects);
+            case Accept accept -> acceptor.accept(from, accept, effects);
+            case Confirm confirm -> acceptor.confirm(from, confirm, effects);
         }
     }
 
-    private void answered(NodeId from, PaxosResponse answer, EffectsBuilder turn) {
-        if (!answer.ballot().node().equals(self) || proposer.ballot().isBelow(answer.ballot())) {
-            turn.mark(LogEvent.FORGED_BALLOT);
-        } else if (log.next().isBefore(answer.slot())) {
-            turn.mark(LogEvent.IMPOSSIBLE_SLOT);
-        } else if (answer.slot().isBefore(log.next()) && isOfOneSlot(answer)) {
-            turn.mark(LogEvent.STALE_ANSWER);
+    private void onResponse(NodeId from, PaxosResponse response, EffectsBuilder effects) {
+        if (!response.ballot().node().equals(self)
+                || proposer.ballot().isBelow(response.ballot())) {
+            effects.recordEvent(LogEvent.FORGED_BALLOT);
+        } else if (log.nextSlot().isBefore(response.slot())) {
+            effects.recordEvent(LogEvent.IMPOSSIBLE_SLOT);
+        } else if (response.slot().isBefore(log.nextSlot()) && isSlotSpecific(response)) {
+            effects.recordEvent(LogEvent.STALE_ANSWER);
         } else if (!log.voters().contains(from)) {
-            turn.mark(LogEvent.NOT_A_VOTER);
-        } else if (answer instanceof CountedResponse counted
-                && !log.voters().admits(from, counted.incarnation())) {
-            turn.mark(LogEvent.UNADMITTED_VOTE);
+            effects.recordEvent(LogEvent.NOT_A_VOTER);
+        } else if (response instanceof CountedResponse countedResponse
+                && !log.voters().admits(from, countedResponse.incarnation())) {
+            effects.recordEvent(LogEvent.UNADMITTED_VOTE);
         } else {
-            counted(from, answer, turn);
+            dispatchToProposer(from, response, effects);
         }
     }
 
     /** What a ballot has come to is worth knowing whichever slot the request was about. */
-    private static boolean isOfOneSlot(PaxosResponse answer) {
-        return switch (answer) {
+    private static boolean isSlotSpecific(PaxosResponse response) {
+        return switch (response) {
             case Promise _, Accepted _, Unadmitted _ -> true;
             case Confirmed _, Refuse _ -> false;
         };
     }
 
-    private void counted(NodeId from, PaxosResponse answer, EffectsBuilder turn) {
-        switch (answer) {
-            case Promise promise -> proposer.promised(from, promise, turn);
-            case Accepted accepted -> proposer.accepted(from, accepted, turn);
-            case Confirmed confirmed -> proposer.confirmed(from, confirmed, turn);
-            case Refuse reject -> proposer.rejected(reject, turn);
-            case Unadmitted unadmitted -> proposer.unadmitted(from, unadmitted, turn);
+    private void dispatchToProposer(NodeId from, PaxosResponse response, EffectsBuilder effects) {
+        switch (response) {
+            case Promise promise -> proposer.onPromise(from, promise, effects);
+            case Accepted accepted -> proposer.onAccepted(from, accepted, effects);
+            case Confirmed confirmed -> proposer.onConfirmed(from, confirmed, effects);
+            case Refuse rejection -> proposer.onRejected(rejection, effects);
+            case Unadmitted unadmitted -> proposer.onUnadmitted(from, unadmitted, effects);
         }
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface PaxosMessage extends LogMessage {
 
     @Override
-    default boolean asksForVote() {
+    default boolean isVoteRequest() {
         return this instanceof PaxosRequest;
     }
 

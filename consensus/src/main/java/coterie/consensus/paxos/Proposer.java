@@ -44,7 +44,7 @@ final class Proposer {
         LEADING
     }
 
-    private final VoterContext seat;
+    private final VoterContext context;
     private final NodeId self;
     private final Generation generation;
     private final Log log;
@@ -52,7 +52,7 @@ final class Proposer {
     private final Learner learner;
     private final Enrolment enrolment;
     private final PendingProposals proposals;
-    private final ElectionTimer leadership;
+    private final ElectionTimer electionTimer;
     private final LogSettings settings;
     private final RandomGenerator random;
 
@@ -60,28 +60,28 @@ final class Proposer {
     private Ballot ballot = Ballot.NONE;
     private Ballot highestSeen = Ballot.NONE;
     private LogSlot slot = LogSlot.ZERO;
-    private LogSlot preparedAt = LogSlot.ZERO;
-    private long begunNanos;
-    private long askedNanos;
-    private Majority answers = new Majority(Voters.NOBODY);
-    private @Nullable Vote highest;
+    private LogSlot preparedSlot = LogSlot.ZERO;
+    private long prepareStartNanos;
+    private long lastSentNanos;
+    private Majority responses = new Majority(Voters.EMPTY);
+    private @Nullable Vote highestVote;
     private @Nullable Entry inFlight;
-    private boolean adopted;
-    private LeadershipCheck confirmation;
+    private boolean hasAdoptedEntry;
+    private LeadershipCheck leadershipCheck;
 
-    Proposer(VoterContext seat, Acceptor acceptor) {
-        this.seat = seat;
+    Proposer(VoterContext context, Acceptor acceptor) {
+        this.context = context;
         this.acceptor = acceptor;
-        this.self = seat.self();
-        this.generation = seat.generation();
-        this.log = seat.log();
-        this.learner = seat.learner();
-        this.enrolment = seat.enrolment();
-        this.proposals = seat.proposals();
-        this.leadership = seat.leadership();
-        this.settings = seat.settings();
-        this.random = seat.random();
-        this.confirmation = new LeadershipCheck(random, 0);
+        this.self = context.self();
+        this.generation = context.generation();
+        this.log = context.log();
+        this.learner = context.learner();
+        this.enrolment = context.enrolment();
+        this.proposals = context.proposals();
+        this.electionTimer = context.electionTimer();
+        this.settings = context.settings();
+        this.random = context.random();
+        this.leadershipCheck = new LeadershipCheck(random, 0);
     }
 
     boolean isLeading() {
@@ -99,31 +99,35 @@ final class Proposer {
      * and have chosen more since.
      */
     @Nullable Long confirmedSinceNanos() {
-        return phase == Phase.LEADING && !adopted ? confirmation.sinceNanos() : null;
+        return phase == Phase.LEADING && !hasAdoptedEntry
+                ? leadershipCheck.confirmedAtNanos()
+                : null;
     }
 
     /** Does what it is time for. */
-    void tick(EffectsBuilder turn) {
+    void tick(EffectsBuilder effects) {
         switch (phase) {
             case FOLLOWING -> {
-                if (enrolment.mayVote() && leadership.isDue(turn.nowNanos())) {
-                    campaign(turn);
+                if (enrolment.canVote() && electionTimer.isDue(effects.nowNanos())) {
+                    campaign(effects);
                 }
             }
             case PREPARING -> {
-                if (turn.nowNanos() - begunNanos >= settings.silenceNanos()) {
-                    giveUp(LogEvent.CAMPAIGN_FAILED, turn);
+                if (effects.nowNanos() - prepareStartNanos >= settings.electionTimeoutNanos()) {
+                    stepDown(LogEvent.CAMPAIGN_FAILED, effects);
                 } else {
-                    askAgain(turn);
+                    resendIfDue(effects);
                 }
             }
             case LEADING -> {
-                if (turn.nowNanos() - confirmation.sinceNanos() >= settings.silenceNanos()) {
-                    giveUp(LogEvent.MAJORITY_LOST, turn);
+                if (effects.nowNanos() - leadershipCheck.confirmedAtNanos()
+                        >= settings.electionTimeoutNanos()) {
+                    stepDown(LogEvent.MAJORITY_LOST, effects);
                 } else {
-                    askAgain(turn);
-                    if (turn.nowNanos() - confirmation.beganNanos() >= settings.heartbeatNanos()) {
-                        askToConfirm(turn);
+                    resendIfDue(effects);
+                    if (effects.nowNanos() - leadershipCheck.roundStartNanos()
+                            >= settings.heartbeatNanos()) {
+                        sendHeartbeats(effects);
                     }
                 }
             }
@@ -134,195 +138,205 @@ final class Proposer {
      * Tries to lead. Its own acceptor promises the ballot first: so it is on disk before anybody
      * hears of it, and no later life of this node uses it again.
      */
-    private void campaign(EffectsBuilder turn) {
-        Ballot above = Ballot.max(highestSeen, acceptor.promised());
-        ballot = new Ballot(Math.addExact(above.round(), 1), self);
-        acceptor.promise(ballot, turn);
-        prepare(turn);
+    private void campaign(EffectsBuilder effects) {
+        Ballot highestBallot = Ballot.max(highestSeen, acceptor.promised());
+        ballot = new Ballot(Math.addExact(highestBallot.round(), 1), self);
+        acceptor.promise(ballot, effects);
+        prepare(effects);
     }
 
     /** Phase 1, for the next slot and all after it in which the same voters vote. */
-    private void prepare(EffectsBuilder turn) {
+    private void prepare(EffectsBuilder effects) {
         phase = Phase.PREPARING;
-        slot = log.next();
-        preparedAt = slot;
-        begunNanos = turn.nowNanos();
-        answers = new Majority(log.voters());
-        highest = null;
+        slot = log.nextSlot();
+        preparedSlot = slot;
+        prepareStartNanos = effects.nowNanos();
+        responses = new Majority(log.voters());
+        highestVote = null;
         inFlight = null;
-        ask(turn);
+        sendRequests(effects);
     }
 
-    void promised(NodeId voter, Promise promise, EffectsBuilder turn) {
+    void onPromise(NodeId voter, Promise promise, EffectsBuilder effects) {
         if (phase != Phase.PREPARING || isStale(promise)) {
-            turn.mark(LogEvent.STALE_ANSWER);
+            effects.recordEvent(LogEvent.STALE_ANSWER);
             return;
         }
         Vote vote = promise.accepted();
-        if (vote != null && (highest == null || highest.ballot().isBelow(vote.ballot()))) {
-            highest = vote;
+        if (vote != null && (highestVote == null || highestVote.ballot().isBelow(vote.ballot()))) {
+            highestVote = vote;
         }
-        answers.add(voter, promise.incarnation());
-        if (answers.isReached()) {
-            lead(turn);
+        responses.add(voter, promise.incarnation());
+        if (responses.isReached()) {
+            becomeLeader(effects);
         }
     }
 
-    private void lead(EffectsBuilder turn) {
+    private void becomeLeader(EffectsBuilder effects) {
         phase = Phase.LEADING;
-        turn.mark(LogEvent.ELECTED);
-        leadership.heard(self, turn.nowNanos());
-        confirmation = new LeadershipCheck(random, begunNanos);
-        adopted = highest != null;
-        askToConfirm(turn);
-        learner.announceLead(turn);
-        if (highest != null) {
-            turn.mark(LogEvent.ENTRY_ADOPTED);
-            propose(highest.entry(), turn);
+        effects.recordEvent(LogEvent.ELECTED);
+        electionTimer.onLeaderMessage(self, effects.nowNanos());
+        leadershipCheck = new LeadershipCheck(random, prepareStartNanos);
+        hasAdoptedEntry = highestVote != null;
+        sendHeartbeats(effects);
+        learner.announceLeadership(effects);
+        if (highestVote != null) {
+            effects.recordEvent(LogEvent.ENTRY_ADOPTED);
+            propose(highestVote.entry(), effects);
         } else if (log.voters().isBootstrapping()) {
-            propose(admittingInitialMembers(), turn);
+            propose(bootstrapEntry(), effects);
         }
     }
 
     /** The entry of slot 1: under which incarnations the founders' votes count from now on. */
-    private Entry admittingInitialMembers() {
+    private Entry bootstrapEntry() {
         Voters initialMembers = log.voters();
         Voters admitted = initialMembers;
         for (NodeId initialMember : initialMembers.nodes()) {
-            long promised = answers.answered().getOrDefault(initialMember, Voters.UNKNOWN);
-            long met = enrolment.incarnationOf(initialMember);
-            admitted = admitted.with(initialMember, promised == Voters.UNKNOWN ? met : promised);
+            long promisedIncarnation =
+                    responses.responders().getOrDefault(initialMember, Voters.UNKNOWN_INCARNATION);
+            long lastKnownIncarnation = enrolment.incarnationOf(initialMember);
+            admitted =
+                    admitted.with(
+                            initialMember,
+                            promisedIncarnation == Voters.UNKNOWN_INCARNATION
+                                    ? lastKnownIncarnation
+                                    : promisedIncarnation);
         }
-        return new Entry.ChangeVoters(seat.nextId(), initialMembers, admitted);
+        return new Entry.ChangeVoters(context.newProposalId(), initialMembers, admitted);
     }
 
     /** Phase 2. */
-    private void propose(Entry entry, EffectsBuilder turn) {
+    private void propose(Entry entry, EffectsBuilder effects) {
         inFlight = entry;
-        answers = new Majority(log.voters());
-        ask(turn);
+        responses = new Majority(log.voters());
+        sendRequests(effects);
     }
 
-    private void ask(EffectsBuilder turn) {
-        askedNanos = turn.nowNanos();
+    private void sendRequests(EffectsBuilder effects) {
+        lastSentNanos = effects.nowNanos();
         if (phase == Phase.PREPARING) {
-            turn.send(answers.missing(), new Prepare(generation, slot, ballot));
+            effects.send(responses.pendingVoters(), new Prepare(generation, slot, ballot));
         } else if (inFlight != null) {
-            turn.send(answers.missing(), new Accept(generation, slot, ballot, inFlight));
+            effects.send(responses.pendingVoters(), new Accept(generation, slot, ballot, inFlight));
         }
     }
 
-    private void askAgain(EffectsBuilder turn) {
-        if (turn.nowNanos() - askedNanos >= settings.retryNanos()) {
-            ask(turn);
+    private void resendIfDue(EffectsBuilder effects) {
+        if (effects.nowNanos() - lastSentNanos >= settings.retryNanos()) {
+            sendRequests(effects);
         }
     }
 
-    void accepted(NodeId voter, Accepted answer, EffectsBuilder turn) {
+    void onAccepted(NodeId voter, Accepted response, EffectsBuilder effects) {
         Entry entry = inFlight;
-        if (phase != Phase.LEADING || entry == null || isStale(answer)) {
-            turn.mark(LogEvent.STALE_ANSWER);
+        if (phase != Phase.LEADING || entry == null || isStale(response)) {
+            effects.recordEvent(LogEvent.STALE_ANSWER);
             return;
         }
-        answers.add(voter, answer.incarnation());
-        if (answers.isReached()) {
+        responses.add(voter, response.incarnation());
+        if (responses.isReached()) {
             inFlight = null;
-            SortedSet<NodeId> audience = learner.audience();
-            learner.learn(entry, turn);
-            audience.addAll(learner.audience());
-            turn.send(audience, new Chosen(generation, slot, ballot, entry));
+            SortedSet<NodeId> recipients = learner.peers();
+            learner.learn(entry, effects);
+            recipients.addAll(learner.peers());
+            effects.send(recipients, new Chosen(generation, slot, ballot, entry));
         }
     }
 
-    private boolean isStale(PaxosMessage.PaxosResponse answer) {
-        return !answer.ballot().equals(ballot) || !answer.slot().equals(slot);
+    private boolean isStale(PaxosMessage.PaxosResponse response) {
+        return !response.ballot().equals(ballot) || !response.slot().equals(slot);
     }
 
-    void rejected(Refuse answer, EffectsBuilder turn) {
-        highestSeen = Ballot.max(highestSeen, answer.promised());
-        if (phase == Phase.FOLLOWING || !answer.ballot().equals(ballot)) {
-            turn.mark(LogEvent.STALE_ANSWER);
-        } else if (ballot.isBelow(answer.promised())) {
-            giveUp(LogEvent.STEPPED_DOWN, turn);
+    void onRejected(Refuse response, EffectsBuilder effects) {
+        highestSeen = Ballot.max(highestSeen, response.promised());
+        if (phase == Phase.FOLLOWING || !response.ballot().equals(ballot)) {
+            effects.recordEvent(LogEvent.STALE_ANSWER);
+        } else if (ballot.isBelow(response.promised())) {
+            stepDown(LogEvent.STEPPED_DOWN, effects);
         }
     }
 
     /** A voter has come back without its disk: the log must admit its new acceptor. */
-    void unadmitted(NodeId voter, Unadmitted answer, EffectsBuilder turn) {
-        if (phase == Phase.LEADING && !isStale(answer)) {
-            Voters admitted = log.voters().with(voter, answer.incarnation());
-            if (!proposals.changesTo(admitted)) {
-                turn.mark(LogEvent.ADMISSION_ASKED);
-                Entry change = new Entry.ChangeVoters(seat.nextId(), log.voters(), admitted);
-                proposals.relay(change, turn.nowNanos() + settings.silenceNanos(), turn);
+    void onUnadmitted(NodeId voter, Unadmitted response, EffectsBuilder effects) {
+        if (phase == Phase.LEADING && !isStale(response)) {
+            Voters admitted = log.voters().with(voter, response.incarnation());
+            if (!proposals.hasVoterChangeTo(admitted)) {
+                effects.recordEvent(LogEvent.ADMISSION_ASKED);
+                Entry change =
+                        new Entry.ChangeVoters(context.newProposalId(), log.voters(), admitted);
+                proposals.addWithoutNotification(
+                        change, effects.nowNanos() + settings.electionTimeoutNanos(), effects);
             }
         }
     }
 
     /** Somebody wants to be sure that this node leads, now or later. */
-    void confirm(EffectsBuilder turn) {
-        if (phase == Phase.LEADING && confirmation.mayBegin()) {
-            askToConfirm(turn);
+    void confirmLeadership(EffectsBuilder effects) {
+        if (phase == Phase.LEADING && leadershipCheck.requestRound()) {
+            sendHeartbeats(effects);
         }
     }
 
     /** Its own acceptor need not be asked: as soon as that promises more it leads no longer. */
-    private void askToConfirm(EffectsBuilder turn) {
-        confirmation.begin(log.voters(), turn.nowNanos());
-        turn.send(
+    private void sendHeartbeats(EffectsBuilder effects) {
+        leadershipCheck.startRound(log.voters(), effects.nowNanos());
+        effects.send(
                 log.voters().without(self).nodes(),
-                new Confirm(generation, slot, ballot, confirmation.round()));
-        confirm(self, acceptor.incarnation(), confirmation.round(), turn);
+                new Confirm(generation, slot, ballot, leadershipCheck.round()));
+        recordConfirmation(self, acceptor.incarnation(), leadershipCheck.round(), effects);
     }
 
-    void confirmed(NodeId voter, Confirmed answer, EffectsBuilder turn) {
-        if (phase == Phase.LEADING && answer.ballot().equals(ballot)) {
-            confirm(voter, answer.incarnation(), answer.round(), turn);
+    void onConfirmed(NodeId voter, Confirmed response, EffectsBuilder effects) {
+        if (phase == Phase.LEADING && response.ballot().equals(ballot)) {
+            recordConfirmation(voter, response.incarnation(), response.round(), effects);
         }
     }
 
-    private void confirm(NodeId voter, long incarnation, long round, EffectsBuilder turn) {
-        if (confirmation.add(voter, incarnation, round)) {
-            if (!adopted) {
-                turn.tell(
+    private void recordConfirmation(
+            NodeId voter, long incarnation, long round, EffectsBuilder effects) {
+        if (leadershipCheck.recordConfirmation(voter, incarnation, round)) {
+            if (!hasAdoptedEntry) {
+                effects.addNotification(
                         new LogNotification.LeadershipConfirmed(
-                                ballot.round(), slot, confirmation.sinceNanos()));
+                                ballot.round(), slot, leadershipCheck.confirmedAtNanos()));
             }
-            if (confirmation.isWanted()) {
-                askToConfirm(turn);
+            if (leadershipCheck.isNextRoundRequested()) {
+                sendHeartbeats(effects);
             }
         }
     }
 
     /** Goes on, after anything may have changed: the log, the voters, its acceptor's promise. */
-    void resume(EffectsBuilder turn) {
+    void afterInput(EffectsBuilder effects) {
         if (phase == Phase.FOLLOWING) {
             return;
         }
-        if (ballot.isBelow(acceptor.promised()) || !enrolment.mayVote()) {
-            turn.mark(LogEvent.STEPPED_DOWN);
+        if (ballot.isBelow(acceptor.promised()) || !enrolment.canVote()) {
+            effects.recordEvent(LogEvent.STEPPED_DOWN);
             phase = Phase.FOLLOWING;
-            leadership.lost(turn.nowNanos());
+            electionTimer.onPreempted(effects.nowNanos());
             return;
         }
-        if (slot.isBefore(log.next())) {
-            slot = log.next();
+        if (slot.isBefore(log.nextSlot())) {
+            slot = log.nextSlot();
             inFlight = null;
-            adopted = false;
-            if (phase == Phase.PREPARING || preparedAt.isBefore(log.votersSince())) {
-                turn.mark(LogEvent.PREPARED_ANEW);
-                prepare(turn);
+            hasAdoptedEntry = false;
+            if (phase == Phase.PREPARING || preparedSlot.isBefore(log.votersSince())) {
+                effects.recordEvent(LogEvent.PREPARED_ANEW);
+                prepare(effects);
             }
         }
-        Entry next = phase == Phase.LEADING && inFlight == null ? proposals.next(_ -> true) : null;
-        if (next != null) {
-            propose(next, turn);
+        Entry nextEntry =
+                phase == Phase.LEADING && inFlight == null ? proposals.nextToSend(_ -> true) : null;
+        if (nextEntry != null) {
+            propose(nextEntry, effects);
         }
     }
 
-    private void giveUp(LogEvent why, EffectsBuilder turn) {
-        turn.mark(why);
+    private void stepDown(LogEvent reason, EffectsBuilder effects) {
+        effects.recordEvent(reason);
         phase = Phase.FOLLOWING;
-        leadership.failed(turn.nowNanos());
+        electionTimer.backOff(effects.nowNanos());
     }
 }

@@ -24,104 +24,127 @@ import org.junit.jupiter.api.Test;
 
 class AcceptorTest {
 
-    private static final Generation G = Generation.FIRST;
-    private static final LogSlot S = LogSlot.FIRST;
-    private static final Entry X = command(N2, 1, "x");
-    private static final Entry Y = command(N3, 2, "y");
-    private static final Ballot LOW = new Ballot(1, N2);
-    private static final Ballot HIGH = new Ballot(2, N3);
+    private static final Generation GENERATION = Generation.FIRST;
+    private static final LogSlot SLOT = LogSlot.FIRST;
+    private static final Entry ENTRY_X = command(N2, 1, "x");
+    private static final Entry ENTRY_Y = command(N3, 2, "y");
+    private static final Ballot LOW_BALLOT = new Ballot(1, N2);
+    private static final Ballot HIGH_BALLOT = new Ballot(2, N3);
 
-    private final SingleNodeFixture solo = new SingleNodeFixture(SingleNodeFixture.voting());
+    private final SingleNodeFixture fixture =
+            new SingleNodeFixture(SingleNodeFixture.admittedVoterState());
 
     @Test
-    void promisesAndTellsWhatItHasAccepted() {
-        solo.hear(N2, new Accept(G, S, LOW, X)).hear(N3, new Prepare(G, S, HIGH));
+    void promiseReportsThePreviouslyAcceptedEntry() {
+        fixture.receive(N2, new Accept(GENERATION, SLOT, LOW_BALLOT, ENTRY_X))
+                .receive(N3, new Prepare(GENERATION, SLOT, HIGH_BALLOT));
 
-        assertThat(solo.sentTo(N2)).containsExactly(new Accepted(G, S, LOW, INCARNATION));
-        assertThat(solo.sentTo(N3))
-                .containsExactly(new Promise(G, S, HIGH, INCARNATION, new Vote(S, LOW, X)));
+        assertThat(fixture.sentTo(N2))
+                .containsExactly(new Accepted(GENERATION, SLOT, LOW_BALLOT, INCARNATION));
+        assertThat(fixture.sentTo(N3))
+                .containsExactly(
+                        new Promise(
+                                GENERATION,
+                                SLOT,
+                                HIGH_BALLOT,
+                                INCARNATION,
+                                new Vote(SLOT, LOW_BALLOT, ENTRY_X)));
     }
 
     @Test
-    void rejectsWhatIsBelowItsPromise() {
-        solo.hear(N3, new Prepare(G, S, HIGH))
-                .hear(N2, new Prepare(G, S, LOW))
-                .hear(N2, new Accept(G, S, LOW, X));
+    void rejectsBallotsBelowThePromisedBallot() {
+        fixture.receive(N3, new Prepare(GENERATION, SLOT, HIGH_BALLOT))
+                .receive(N2, new Prepare(GENERATION, SLOT, LOW_BALLOT))
+                .receive(N2, new Accept(GENERATION, SLOT, LOW_BALLOT, ENTRY_X));
 
-        Refuse rejection = new Refuse(G, S, LOW, HIGH);
-        assertThat(solo.sentTo(N2)).containsExactly(rejection, rejection);
-        assertThat(AcceptorState.of(solo.disk).accepted()).isNull();
+        Refuse rejection = new Refuse(GENERATION, SLOT, LOW_BALLOT, HIGH_BALLOT);
+        assertThat(fixture.sentTo(N2)).containsExactly(rejection, rejection);
+        assertThat(AcceptorState.of(fixture.durableState).accepted()).isNull();
     }
 
     @Test
-    void promisesByAccepting() {
-        solo.hear(N3, new Accept(G, S, HIGH, Y)).hear(N2, new Accept(G, S, LOW, X));
+    void acceptingABallotAlsoPromisesIt() {
+        fixture.receive(N3, new Accept(GENERATION, SLOT, HIGH_BALLOT, ENTRY_Y))
+                .receive(N2, new Accept(GENERATION, SLOT, LOW_BALLOT, ENTRY_X));
 
-        assertThat(solo.sentTo(N2)).containsExactly(new Refuse(G, S, LOW, HIGH));
-        assertThat(AcceptorState.of(solo.disk).accepted()).isEqualTo(new Vote(S, HIGH, Y));
-        assertThat(AcceptorState.of(solo.disk).promised()).isEqualTo(HIGH);
+        assertThat(fixture.sentTo(N2))
+                .containsExactly(new Refuse(GENERATION, SLOT, LOW_BALLOT, HIGH_BALLOT));
+        assertThat(AcceptorState.of(fixture.durableState).accepted())
+                .isEqualTo(new Vote(SLOT, HIGH_BALLOT, ENTRY_Y));
+        assertThat(AcceptorState.of(fixture.durableState).promised()).isEqualTo(HIGH_BALLOT);
     }
 
     @Test
-    void answersARequestThatComesTwiceTheSameAndStoresNothingMore() {
-        Accept request = new Accept(G, S, LOW, X);
-        solo.act(solo.node.receive(N2, request, 0));
+    void duplicateAcceptGetsTheSameReplyWithoutAnotherWrite() {
+        Accept request = new Accept(GENERATION, SLOT, LOW_BALLOT, ENTRY_X);
+        fixture.execute(fixture.node.receive(N2, request, 0));
 
-        Effects again = solo.node.receive(N2, request, 0);
+        Effects duplicateEffects = fixture.node.receive(N2, request, 0);
 
-        assertThat(again.persist()).isEmpty();
-        assertThat(again.then().sends())
-                .containsExactly(new Effects.Send(N2, new Accepted(G, S, LOW, INCARNATION)));
+        assertThat(duplicateEffects.writes()).isEmpty();
+        assertThat(duplicateEffects.afterPersist().sends())
+                .containsExactly(
+                        new Effects.Send(
+                                N2, new Accepted(GENERATION, SLOT, LOW_BALLOT, INCARNATION)));
     }
 
     @Test
-    void stopsRatherThanAcceptTwoEntriesInOneBallot() {
-        solo.hear(N2, new Accept(G, S, LOW, X));
+    void secondEntryInTheSameBallotThrows() {
+        fixture.receive(N2, new Accept(GENERATION, SLOT, LOW_BALLOT, ENTRY_X));
 
-        assertThatThrownBy(() -> solo.hear(N2, new Accept(G, S, LOW, Y)))
+        assertThatThrownBy(() ->
+                        fixture.receive(N2, new Accept(GENERATION, SLOT, LOW_BALLOT, ENTRY_Y)))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("two entries in one ballot");
     }
 
     @Test
-    void asksToPersistWhateverItsAnswerRestsOn() {
-        Effects promise = solo.node.receive(N2, new Prepare(G, S, LOW), 0);
-        Effects vote = solo.node.receive(N2, new Accept(G, S, LOW, X), 0);
+    void promisesAndVotesArePersistedBeforeReplying() {
+        Effects promise = fixture.node.receive(N2, new Prepare(GENERATION, SLOT, LOW_BALLOT), 0);
+        Effects vote =
+                fixture.node.receive(N2, new Accept(GENERATION, SLOT, LOW_BALLOT, ENTRY_X), 0);
 
-        assertThat(promise.persist()).containsExactly(SingleNodeFixture.stored(LOW));
-        assertThat(vote.persist()).containsExactly(SingleNodeFixture.stored(new Vote(S, LOW, X)));
+        assertThat(promise.writes()).containsExactly(SingleNodeFixture.acceptorWrite(LOW_BALLOT));
+        assertThat(vote.writes())
+                .containsExactly(
+                        SingleNodeFixture.acceptorWrite(new Vote(SLOT, LOW_BALLOT, ENTRY_X)));
     }
 
     @Test
-    void keepsItsWordWhateverComesAndAfterEveryRestart() {
+    void promisesAndVotesHoldAcrossRandomRequestsAndRestarts() {
         Property.forAll(
                 300,
                 Gen.lists(Gen.ints(0, 299), 1, 30),
                 script -> {
-                    SingleNodeFixture acceptor = new SingleNodeFixture(SingleNodeFixture.voting());
+                    SingleNodeFixture acceptor =
+                            new SingleNodeFixture(SingleNodeFixture.admittedVoterState());
                     Ballot promised = Ballot.NONE;
                     Vote accepted = null;
                     for (int step : script) {
                         Ballot ballot = new Ballot(1 + step / 3 % 10, step % 2 == 0 ? N2 : N3);
                         Entry entry = command(ballot.node(), ballot.round(), "e" + ballot);
-                        boolean prepares = step % 3 == 0;
-                        acceptor.fresh()
-                                .hear(
+                        boolean isPrepare = step % 3 == 0;
+                        acceptor.clearRecorded()
+                                .receive(
                                         ballot.node(),
-                                        prepares
-                                                ? new Prepare(G, S, ballot)
-                                                : new Accept(G, S, ballot, entry));
-                        LogMessage expected = new Refuse(G, S, ballot, promised);
+                                        isPrepare
+                                                ? new Prepare(GENERATION, SLOT, ballot)
+                                                : new Accept(GENERATION, SLOT, ballot, entry));
+                        LogMessage expected = new Refuse(GENERATION, SLOT, ballot, promised);
                         if (!ballot.isBelow(promised)) {
                             promised = ballot;
-                            accepted = prepares ? accepted : new Vote(S, ballot, entry);
+                            accepted = isPrepare ? accepted : new Vote(SLOT, ballot, entry);
                             expected =
-                                    prepares
-                                            ? new Promise(G, S, ballot, INCARNATION, accepted)
-                                            : new Accepted(G, S, ballot, INCARNATION);
+                                    isPrepare
+                                            ? new Promise(
+                                                    GENERATION, SLOT, ballot, INCARNATION, accepted)
+                                            : new Accepted(GENERATION, SLOT, ballot, INCARNATION);
                         }
                         assertThat(acceptor.sentTo(ballot.node())).isEqualTo(List.of(expected));
-                        acceptor = step % 5 == 0 ? new SingleNodeFixture(acceptor.disk) : acceptor;
+                        acceptor =
+                                step % 5 == 0
+                                        ? new SingleNodeFixture(acceptor.durableState)
+                                        : acceptor;
                     }
                 });
     }

@@ -2,7 +2,7 @@ package coterie.consensus.paxos;
 
 import static coterie.consensus.paxos.SingleNodeFixture.N2;
 import static coterie.consensus.paxos.SingleNodeFixture.N3;
-import static coterie.consensus.paxos.SingleNodeFixture.OTHER;
+import static coterie.consensus.paxos.SingleNodeFixture.PEER_INCARNATION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Generation;
@@ -17,56 +17,66 @@ import org.junit.jupiter.api.Test;
 
 class EnrolmentTest {
 
-    private static final Generation G = Generation.FIRST;
-    private static final long OWN = 0x11;
-    private static final long EARLIER = 0x10;
+    private static final Generation GENERATION = Generation.FIRST;
+    private static final long LOCAL_INCARNATION = 0x11;
+    private static final long EARLIER_INCARNATION = 0x10;
 
     @Test
-    void aInitialMemberVotesOnlyOnceEnoughOthersKnowIt() {
-        SingleNodeFixture initialMember = new SingleNodeFixture(SingleNodeFixture.initial(OWN));
-        Prepare request = new Prepare(G, LogSlot.FIRST, new Ballot(1, N2));
+    void initialMemberVotesOnlyAfterEnoughPeersConfirmItsIncarnation() {
+        SingleNodeFixture initialMember =
+                new SingleNodeFixture(SingleNodeFixture.bootstrapState(LOCAL_INCARNATION));
+        Prepare request = new Prepare(GENERATION, LogSlot.FIRST, new Ballot(1, N2));
 
-        initialMember.hear(N2, request).hear(N2, new Enrolled(G, OWN, OTHER)).hear(N2, request);
+        initialMember
+                .receive(N2, request)
+                .receive(N2, new Enrolled(GENERATION, LOCAL_INCARNATION, PEER_INCARNATION))
+                .receive(N2, request);
         assertThat(initialMember.sentTo(N2)).isEmpty();
 
-        initialMember.hear(N3, new Enrolled(G, OWN, OTHER)).hear(N2, request);
+        initialMember
+                .receive(N3, new Enrolled(GENERATION, LOCAL_INCARNATION, PEER_INCARNATION))
+                .receive(N2, request);
         assertThat(initialMember.sentTo(N2))
                 .singleElement()
                 .isInstanceOf(PaxosMessage.Promise.class);
-        assertThat(initialMember.disk.enrolled()).isTrue();
+        assertThat(initialMember.durableState.enrolled()).isTrue();
     }
 
     @Test
-    void aInitialMemberThatLostItsDiskIsNotLetIn() {
-        SingleNodeFixture wiped = new SingleNodeFixture(SingleNodeFixture.initial(OWN));
+    void initialMemberThatLostItsDiskCannotEnrol() {
+        SingleNodeFixture wiped =
+                new SingleNodeFixture(SingleNodeFixture.bootstrapState(LOCAL_INCARNATION));
 
-        wiped.hear(N2, new Enrolled(G, EARLIER, OTHER)).hear(N3, new Enrolled(G, OWN, OTHER));
-        wiped.pass(60_000);
+        wiped.receive(N2, new Enrolled(GENERATION, EARLIER_INCARNATION, PEER_INCARNATION))
+                .receive(N3, new Enrolled(GENERATION, LOCAL_INCARNATION, PEER_INCARNATION));
+        wiped.advanceMillis(60_000);
 
-        assertThat(wiped.node.mayVote()).isFalse();
+        assertThat(wiped.node.canVote()).isFalse();
         assertThat(wiped.ballot()).isEqualTo(Ballot.NONE);
     }
 
     @Test
-    void theFirstIncarnationMetIsNotedOnDiskAndToldEverAfter() {
-        SingleNodeFixture initialMember = new SingleNodeFixture(SingleNodeFixture.initial(OWN));
-        initialMember.hear(N2, new Enrol(G, EARLIER));
+    void firstIncarnationOfAPeerIsPersistedAndReportedAfterRestart() {
+        SingleNodeFixture initialMember =
+                new SingleNodeFixture(SingleNodeFixture.bootstrapState(LOCAL_INCARNATION));
+        initialMember.receive(N2, new Enrol(GENERATION, EARLIER_INCARNATION));
 
-        SingleNodeFixture restarted = new SingleNodeFixture(initialMember.disk);
-        restarted.hear(N2, new Enrol(G, EARLIER + 1));
+        SingleNodeFixture restarted = new SingleNodeFixture(initialMember.durableState);
+        restarted.receive(N2, new Enrol(GENERATION, EARLIER_INCARNATION + 1));
 
-        assertThat(restarted.sentTo(N2)).containsExactly(new Enrolled(G, EARLIER, OWN));
+        assertThat(restarted.sentTo(N2))
+                .containsExactly(new Enrolled(GENERATION, EARLIER_INCARNATION, LOCAL_INCARNATION));
         assertThat(restarted.events).containsExactly(LogEvent.ENROLMENT_REFUSED);
     }
 
     @Test
-    void noMajorityIsLeftThatKeptItsDisksWhereTwoIncarnationsAreLetIn() {
-        for (int initialMembers = 1; initialMembers <= Voters.MAX; initialMembers++) {
-            int needed = Enrolment.needed(initialMembers);
-            int inBothSets = Math.max(0, 2 * needed - (initialMembers - 1));
+    void twoIncarnationsCanEnrolOnlyIfAtLeastHalfTheMembersLoseDisks() {
+        for (int initialMembers = 1; initialMembers <= Voters.MAX_VOTERS; initialMembers++) {
+            int required = Enrolment.requiredConfirmations(initialMembers);
+            int peersConfirmingBoth = Math.max(0, 2 * required - (initialMembers - 1));
 
-            assertThat(needed).isLessThanOrEqualTo(initialMembers - 1);
-            assertThat(1 + inBothSets).isGreaterThan((initialMembers - 1) / 2);
+            assertThat(required).isLessThanOrEqualTo(initialMembers - 1);
+            assertThat(1 + peersConfirmingBoth).isGreaterThan((initialMembers - 1) / 2);
         }
     }
 }

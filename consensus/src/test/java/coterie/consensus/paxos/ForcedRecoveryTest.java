@@ -3,7 +3,7 @@ package coterie.consensus.paxos;
 import static coterie.consensus.paxos.SingleNodeFixture.N1;
 import static coterie.consensus.paxos.SingleNodeFixture.N2;
 import static coterie.consensus.paxos.SingleNodeFixture.N3;
-import static coterie.consensus.paxos.SingleNodeFixture.STRANGER;
+import static coterie.consensus.paxos.SingleNodeFixture.NON_MEMBER;
 import static coterie.consensus.paxos.SingleNodeFixture.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -28,8 +28,9 @@ class ForcedRecoveryTest {
     private static final Entry X = command(N1, 1, "x");
     private static final Entry Y = command(N2, 2, "y");
     private static final Entry Z = command(N3, 3, "z");
-    private static final DurableState EMPTY = SingleNodeFixture.voting();
-    private static final DurableState ONE = EMPTY.with(new StateWrite.Chosen(new LogSlot(1), X));
+    private static final DurableState EMPTY_LOG = SingleNodeFixture.admittedVoterState();
+    private static final DurableState ONE_ENTRY_LOG =
+            EMPTY_LOG.with(new StateWrite.Chosen(new LogSlot(1), X));
 
     private final SplittableRandom random = new SplittableRandom(1);
 
@@ -49,88 +50,99 @@ class ForcedRecoveryTest {
                         .get(node));
     }
 
-    private static DurableState voted(DurableState state, Ballot ballot, Entry entry) {
-        return state.with(SingleNodeFixture.stored(new Vote(state.next(), ballot, entry)));
+    private static DurableState withVote(DurableState state, Ballot ballot, Entry entry) {
+        return state.with(
+                SingleNodeFixture.acceptorWrite(new Vote(state.nextSlot(), ballot, entry)));
     }
 
     @Test
-    void takesTheLongestLogAndAdmitsTheVotersThatItIsTold() {
-        SingleNodeFixture first = new SingleNodeFixture(recovered(N1, ONE, EMPTY, N1, N2));
-        DurableState second = recovered(N2, ONE, EMPTY, N1, N2);
+    void recoveryUsesTheLongestLogAndTheGivenVoters() {
+        SingleNodeFixture first =
+                new SingleNodeFixture(recovered(N1, ONE_ENTRY_LOG, EMPTY_LOG, N1, N2));
+        DurableState second = recovered(N2, ONE_ENTRY_LOG, EMPTY_LOG, N1, N2);
 
         assertThat(second.entries().get(LogSlot.FIRST)).isEqualTo(X);
-        assertThat(first.applied).containsExactly("", "x");
-        assertThat(first.node.mayVote()).isTrue();
+        assertThat(first.appliedCommands).containsExactly("", "x");
+        assertThat(first.node.canVote()).isTrue();
         assertThat(first.node.voters().nodes()).containsExactly(N1, N2);
         assertThat(first.node.generation().number()).isEqualTo(2);
     }
 
     @Test
-    void takesTheVoteInTheHighestBallotSinceItMayHaveBeenChosen() {
-        DurableState low = voted(ONE, new Ballot(3, N1), Y);
-        DurableState high = voted(ONE, new Ballot(3, N2), Z);
-        DurableState passed = voted(EMPTY, new Ballot(9, N3), Y);
+    void recoveryAdoptsTheNextSlotsVoteWithTheHighestBallot() {
+        DurableState low = withVote(ONE_ENTRY_LOG, new Ballot(3, N1), Y);
+        DurableState high = withVote(ONE_ENTRY_LOG, new Ballot(3, N2), Z);
+        DurableState earlierSlotVote = withVote(EMPTY_LOG, new Ballot(9, N3), Y);
 
-        Entry taken = recovered(N1, low, high, N1).entries().get(new LogSlot(2));
-        Entry notOfAnEarlierSlot = recovered(N1, ONE, passed, N1).entries().get(new LogSlot(2));
+        Entry adopted = recovered(N1, low, high, N1).entries().get(new LogSlot(2));
+        Entry entryWithoutAdoption =
+                recovered(N1, ONE_ENTRY_LOG, earlierSlotVote, N1).entries().get(new LogSlot(2));
 
-        assertThat(taken).isEqualTo(Z);
-        assertThat(notOfAnEarlierSlot).isInstanceOf(Entry.ChangeVoters.class);
+        assertThat(adopted).isEqualTo(Z);
+        assertThat(entryWithoutAdoption).isInstanceOf(Entry.ChangeVoters.class);
     }
 
     @Test
-    void theNewGenerationBeginsWithTheCommandsThatItIsGiven() {
+    void newGenerationStartsWithTheGivenCommands() {
         List<Bytes> commands = List.of(Bytes.ofText("a"), Bytes.ofText("b"));
-        SingleNodeFixture solo =
+        SingleNodeFixture fixture =
                 new SingleNodeFixture(
                         Objects.requireNonNull(
                                 ForcedRecovery.recover(
-                                                survivors(ONE, EMPTY),
+                                                survivors(ONE_ENTRY_LOG, EMPTY_LOG),
                                                 List.of(N1),
                                                 commands,
                                                 random)
                                         .get(N1)));
 
-        assertThat(solo.applied).containsExactly("", "x", "a", "b");
-        assertThat(solo.node.mayVote()).isTrue();
+        assertThat(fixture.appliedCommands).containsExactly("", "x", "a", "b");
+        assertThat(fixture.node.canVote()).isTrue();
     }
 
     @Test
-    void theDeadThatComeBackHaveNoSay() {
-        SingleNodeFixture recovered = new SingleNodeFixture(recovered(N1, ONE, EMPTY, N1));
+    void prepareFromTheOldGenerationIsRejected() {
+        SingleNodeFixture recovered =
+                new SingleNodeFixture(recovered(N1, ONE_ENTRY_LOG, EMPTY_LOG, N1));
 
-        recovered.hear(
+        recovered.receive(
                 N3,
                 new PaxosMessage.Prepare(
-                        Generation.FIRST, recovered.node.next(), new Ballot(99, N3)));
+                        Generation.FIRST, recovered.node.nextSlot(), new Ballot(99, N3)));
 
         assertThat(recovered.sentTo(N3))
                 .containsExactly(new MemberMessage.Superseded(recovered.node.generation()));
-        assertThat(AcceptorState.of(recovered.disk).promised()).isEqualTo(Ballot.NONE);
+        assertThat(AcceptorState.of(recovered.durableState).promised()).isEqualTo(Ballot.NONE);
     }
 
     @Test
-    void twoRecoveriesDoNotPassForOne() {
-        Generation here = recovered(N1, ONE, EMPTY, N1).generation();
-        Generation there = recovered(N2, ONE, EMPTY, N2).generation();
+    void separateRecoveriesCreateDifferentGenerations() {
+        Generation firstGeneration = recovered(N1, ONE_ENTRY_LOG, EMPTY_LOG, N1).generation();
+        Generation secondGeneration = recovered(N2, ONE_ENTRY_LOG, EMPTY_LOG, N2).generation();
 
-        assertThat(here).isNotEqualTo(there);
+        assertThat(firstGeneration).isNotEqualTo(secondGeneration);
     }
 
     @Test
-    void rejectsVotersThatAreNoSurvivorsAndLogsThatDisagree() {
-        DurableState other = EMPTY.with(new StateWrite.Chosen(new LogSlot(1), Y));
+    void recoveryRejectsInvalidVotersAndConflictingLogs() {
+        DurableState conflictingLog = EMPTY_LOG.with(new StateWrite.Chosen(new LogSlot(1), Y));
 
         assertThatThrownBy(() ->
                         ForcedRecovery.recover(
-                                survivors(ONE, EMPTY), List.of(STRANGER), List.of(), random))
-                .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() ->
-                        ForcedRecovery.recover(survivors(ONE, EMPTY), List.of(), List.of(), random))
+                                survivors(ONE_ENTRY_LOG, EMPTY_LOG),
+                                List.of(NON_MEMBER),
+                                List.of(),
+                                random))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() ->
                         ForcedRecovery.recover(
-                                survivors(ONE, other), List.of(N1), List.of(), random))
+                                survivors(ONE_ENTRY_LOG, EMPTY_LOG), List.of(), List.of(), random))
+                .isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() ->
+                        ForcedRecovery.recover(
+                                survivors(ONE_ENTRY_LOG, conflictingLog),
+                                List.of(N1),
+                                List.of(),
+                                random))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("slot 1");
     }

@@ -30,28 +30,30 @@ import org.junit.jupiter.api.Test;
 class LogTest {
 
     private static final int WINDOW = ProposalId.WINDOW_SLOTS;
-    private static final Voters VOTERS = SingleNodeFixture.voting().snapshot().voters();
+    private static final Voters VOTERS = SingleNodeFixture.admittedVoterState().snapshot().voters();
 
-    private static Log empty() {
+    private static Log emptyLog() {
         Log log = new Log();
-        log.install(SingleNodeFixture.voting().snapshot());
+        log.install(SingleNodeFixture.admittedVoterState().snapshot());
         return log;
     }
 
     private static void fill(Log log, int entries) {
         for (int i = 0; i < entries; i++) {
-            LogSlot before = log.next().plus(-1);
-            log.append(new Entry.Command(new ProposalId(N3, before.number(), before), Bytes.EMPTY));
+            LogSlot previousSlot = log.nextSlot().plus(-1);
+            log.append(
+                    new Entry.Command(
+                            new ProposalId(N3, previousSlot.number(), previousSlot), Bytes.EMPTY));
         }
     }
 
-    private static Entry change(long number, Voters before, Voters after) {
+    private static Entry voterChange(long number, Voters before, Voters after) {
         return new Entry.ChangeVoters(new ProposalId(N1, number, LogSlot.ZERO), before, after);
     }
 
     @Test
-    void anEntryCountsTheFirstTimeItIsChosen() {
-        Log log = empty();
+    void entryTakesEffectOnlyTheFirstTimeItIsChosen() {
+        Log log = emptyLog();
 
         assertThat(log.append(command(N1, 1, "x")).effective()).isTrue();
         assertThat(log.append(command(N1, 1, "x")).effective()).isFalse();
@@ -59,30 +61,30 @@ class LogTest {
     }
 
     @Test
-    void anEntryCountsUpToTheEndOfItsWindowAndNotAfter() {
-        Log inTime = empty();
-        fill(inTime, WINDOW - 1);
-        Log late = empty();
-        fill(late, WINDOW);
+    void entryTakesEffectOnlyWithinItsWindowOfSlots() {
+        Log logWithinWindow = emptyLog();
+        fill(logWithinWindow, WINDOW - 1);
+        Log logPastWindow = emptyLog();
+        fill(logPastWindow, WINDOW);
 
-        assertThat(inTime.append(command(N1, 1, "x")).effective()).isTrue();
-        assertThat(late.append(command(N1, 1, "x")).effective()).isFalse();
+        assertThat(logWithinWindow.append(command(N1, 1, "x")).effective()).isTrue();
+        assertThat(logPastWindow.append(command(N1, 1, "x")).effective()).isFalse();
     }
 
     @Test
-    void noEntryCountsTwiceHoweverTheLogIsTruncated() {
+    void duplicateEntriesAreDetectedAcrossSnapshots() {
         Property.forAll(
                 200,
                 Gen.lists(Gen.ints(0, 40), 1, 60),
                 script -> {
-                    Log whole = empty();
-                    Log restored = empty();
+                    Log fullLog = emptyLog();
+                    Log restored = emptyLog();
                     for (int number : script) {
                         Entry entry = command(N1, number, "x");
-                        boolean effective = whole.append(entry).effective();
+                        boolean effective = fullLog.append(entry).effective();
                         assertThat(restored.append(entry).effective()).isEqualTo(effective);
                         if (number % 5 == 0) {
-                            LogSlot last = restored.next().plus(-1);
+                            LogSlot last = restored.nextSlot().plus(-1);
                             Snapshot snapshot = restored.snapshot(last, Bytes.EMPTY);
                             restored = new Log();
                             restored.install(snapshot);
@@ -92,21 +94,22 @@ class LogTest {
     }
 
     @Test
-    void votersChangeWithTheNextSlotIfThoseWhoWereMeantAreInForce() {
-        Log log = empty();
-        Voters two = VOTERS.without(N3);
+    void voterChangeAppliesFromNextSlotOnlyIfBasedOnCurrentVoters() {
+        Log log = emptyLog();
+        Voters twoVoters = VOTERS.without(N3);
 
-        log.append(change(1, VOTERS, two));
-        LogNotification.Learned other = log.append(change(2, VOTERS, VOTERS.without(N2)));
+        log.append(voterChange(1, VOTERS, twoVoters));
+        LogNotification.Learned staleChange =
+                log.append(voterChange(2, VOTERS, VOTERS.without(N2)));
 
-        assertThat(other.effective()).isFalse();
-        assertThat(log.voters()).isEqualTo(two);
+        assertThat(staleChange.effective()).isFalse();
+        assertThat(log.voters()).isEqualTo(twoVoters);
         assertThat(log.votersSince()).isEqualTo(new LogSlot(2));
     }
 
     @Test
-    void aBatchIsBoundedInBytesAndNeverEmpty() {
-        Log log = empty();
+    void batchRespectsByteLimitButAlwaysIncludesTheFirstEntry() {
+        Log log = emptyLog();
         for (int i = 1; i <= 5; i++) {
             log.append(command(N1, i, "x".repeat(100 - Entry.OVERHEAD_BYTES)));
         }
@@ -119,47 +122,49 @@ class LogTest {
     }
 
     @Test
-    void aLogIsTruncatedAtTwiceTheEntriesThatAreKept() {
+    void logIsTruncatedAtTwiceTheRetainedEntries() {
         LogSettings settings = LogSettings.DEFAULT;
-        SingleNodeFixture solo = new SingleNodeFixture(SingleNodeFixture.voting());
+        SingleNodeFixture fixture = new SingleNodeFixture(SingleNodeFixture.admittedVoterState());
         List<Entry> entries = new ArrayList<>();
-        for (int i = 1; i <= 2 * settings.keptEntries(); i++) {
-            LogSlot before = new LogSlot(i - 1);
-            entries.add(new Entry.Command(new ProposalId(N2, i, before), Bytes.ofText("c" + i)));
+        for (int i = 1; i <= 2 * settings.retainedEntries(); i++) {
+            LogSlot previousSlot = new LogSlot(i - 1);
+            entries.add(
+                    new Entry.Command(new ProposalId(N2, i, previousSlot), Bytes.ofText("c" + i)));
         }
-        Ballot theirs = new Ballot(1, N2);
+        Ballot leaderBallot = new Ballot(1, N2);
         for (int i = 1; i <= entries.size(); i++) {
             if (i == entries.size()) {
-                assertThat(solo.disk.entries()).hasSize(2 * settings.keptEntries() - 1);
+                assertThat(fixture.durableState.entries())
+                        .hasSize(2 * settings.retainedEntries() - 1);
             }
-            solo.hear(
+            fixture.receive(
                     N2,
                     new PaxosMessage.Chosen(
-                            Generation.FIRST, new LogSlot(i), theirs, entries.get(i - 1)));
+                            Generation.FIRST, new LogSlot(i), leaderBallot, entries.get(i - 1)));
         }
 
-        assertThat(solo.disk.entries()).hasSize(settings.keptEntries());
-        assertThat(solo.disk.snapshot().slot()).isEqualTo(new LogSlot(entries.size()));
-        assertThat(solo.events).contains(LogEvent.LOG_TRUNCATED);
-        assertThat(new SingleNodeFixture(solo.disk).applied)
-                .containsExactly(String.join(",", solo.applied));
+        assertThat(fixture.durableState.entries()).hasSize(settings.retainedEntries());
+        assertThat(fixture.durableState.snapshot().slot()).isEqualTo(new LogSlot(entries.size()));
+        assertThat(fixture.events).contains(LogEvent.LOG_TRUNCATED);
+        assertThat(new SingleNodeFixture(fixture.durableState).appliedCommands)
+                .containsExactly(String.join(",", fixture.appliedCommands));
     }
 
     @Test
-    void everyPrefixOfWhatIsStoredIsAStateToStartFrom() {
-        DurableState state = SingleNodeFixture.voting();
+    void durableStateIsValidAfterEachWrite() {
+        DurableState state = SingleNodeFixture.admittedVoterState();
         Vote vote = new Vote(new LogSlot(1), new Ballot(2, N2), command(N2, 1, "x"));
         SortedMap<LogSlot, Entry> entries = new TreeMap<>();
         entries.put(new LogSlot(1), vote.entry());
 
-        state = state.with(SingleNodeFixture.stored(new Ballot(1, N1)));
-        state = state.with(SingleNodeFixture.stored(vote));
+        state = state.with(SingleNodeFixture.acceptorWrite(new Ballot(1, N1)));
+        state = state.with(SingleNodeFixture.acceptorWrite(vote));
         assertThat(AcceptorState.of(state).promised()).isEqualTo(vote.ballot());
         state = state.with(new StateWrite.Chosen(vote.slot(), vote.entry()));
 
         assertThat(AcceptorState.of(state).accepted()).isNull();
         assertThat(state.entries()).isEqualTo(entries);
-        assertThat(state.next()).isEqualTo(new LogSlot(2));
-        assertThat(new SingleNodeFixture(state).applied).containsExactly("", "x");
+        assertThat(state.nextSlot()).isEqualTo(new LogSlot(2));
+        assertThat(new SingleNodeFixture(state).appliedCommands).containsExactly("", "x");
     }
 }

@@ -4,8 +4,8 @@ import static coterie.consensus.paxos.SingleNodeFixture.INCARNATION;
 import static coterie.consensus.paxos.SingleNodeFixture.N1;
 import static coterie.consensus.paxos.SingleNodeFixture.N2;
 import static coterie.consensus.paxos.SingleNodeFixture.N3;
-import static coterie.consensus.paxos.SingleNodeFixture.OTHER;
-import static coterie.consensus.paxos.SingleNodeFixture.STRANGER;
+import static coterie.consensus.paxos.SingleNodeFixture.NON_MEMBER;
+import static coterie.consensus.paxos.SingleNodeFixture.PEER_INCARNATION;
 import static coterie.consensus.paxos.SingleNodeFixture.accepted;
 import static coterie.consensus.paxos.SingleNodeFixture.command;
 import static coterie.consensus.paxos.SingleNodeFixture.promise;
@@ -45,212 +45,257 @@ import org.junit.jupiter.api.Test;
 
 class PaxosNodeTest {
 
-    private static final Generation G = Generation.FIRST;
-    private static final LogSlot S = LogSlot.FIRST;
-    private static final long TIMEOUT_NANOS = 5_000 * SingleNodeFixture.MILLIS;
+    private static final Generation GENERATION = Generation.FIRST;
+    private static final LogSlot SLOT = LogSlot.FIRST;
+    private static final long TIMEOUT_NANOS = 5_000 * SingleNodeFixture.NANOS_PER_MILLI;
 
-    private final SingleNodeFixture solo = new SingleNodeFixture(SingleNodeFixture.voting());
+    private final SingleNodeFixture fixture =
+            new SingleNodeFixture(SingleNodeFixture.admittedVoterState());
 
-    private void dropsAndCounts(LogEvent event, NodeId from, LogMessage message) {
-        DurableState before = solo.disk;
-        solo.fresh().hear(from, message);
+    private void assertDroppedWithEvent(LogEvent event, NodeId from, LogMessage message) {
+        DurableState before = fixture.durableState;
+        fixture.clearRecorded().receive(from, message);
 
-        assertThat(solo.events).containsExactly(event);
-        assertThat(solo.sent).isEmpty();
-        assertThat(solo.notices).isEmpty();
-        assertThat(solo.disk).isEqualTo(before);
+        assertThat(fixture.events).containsExactly(event);
+        assertThat(fixture.sentMessages).isEmpty();
+        assertThat(fixture.notifications).isEmpty();
+        assertThat(fixture.durableState).isEqualTo(before);
     }
 
     @Test
-    void requestsOfThoseWhoDoNotVoteAreDropped() {
-        Ballot theirs = new Ballot(9, STRANGER);
+    void messagesFromNonMembersAreDropped() {
+        Ballot foreignBallot = new Ballot(9, NON_MEMBER);
 
-        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Prepare(G, S, theirs));
-        dropsAndCounts(
-                LogEvent.NOT_A_VOTER, STRANGER, new Accept(G, S, theirs, command(N2, 1, "x")));
-        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Confirm(G, S, theirs, 1));
-        dropsAndCounts(
-                LogEvent.NOT_A_VOTER, STRANGER, new Chosen(G, S, theirs, command(N2, 1, "x")));
-        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Propose(G, command(STRANGER, 1, "x")));
-        dropsAndCounts(
+        assertDroppedWithEvent(
+                LogEvent.NOT_A_VOTER, NON_MEMBER, new Prepare(GENERATION, SLOT, foreignBallot));
+        assertDroppedWithEvent(
                 LogEvent.NOT_A_VOTER,
-                STRANGER,
-                new Entries(G, S, List.of(command(N2, 1, "x")), S.plus(1), null));
-        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Install(Snapshot.NOTHING.in(G)));
+                NON_MEMBER,
+                new Accept(GENERATION, SLOT, foreignBallot, command(N2, 1, "x")));
+        assertDroppedWithEvent(
+                LogEvent.NOT_A_VOTER, NON_MEMBER, new Confirm(GENERATION, SLOT, foreignBallot, 1));
+        assertDroppedWithEvent(
+                LogEvent.NOT_A_VOTER,
+                NON_MEMBER,
+                new Chosen(GENERATION, SLOT, foreignBallot, command(N2, 1, "x")));
+        assertDroppedWithEvent(
+                LogEvent.NOT_A_VOTER,
+                NON_MEMBER,
+                new Propose(GENERATION, command(NON_MEMBER, 1, "x")));
+        assertDroppedWithEvent(
+                LogEvent.NOT_A_VOTER,
+                NON_MEMBER,
+                new Entries(GENERATION, SLOT, List.of(command(N2, 1, "x")), SLOT.plus(1), null));
+        assertDroppedWithEvent(
+                LogEvent.NOT_A_VOTER,
+                NON_MEMBER,
+                new Install(Snapshot.EMPTY.withGeneration(GENERATION)));
     }
 
     @Test
-    void ballotsAndProposalsInTheNameOfOthersAreDropped() {
-        Ballot n3s = new Ballot(9, N3);
+    void ballotsAndProposalsWithAnotherNodesIdAreDropped() {
+        Ballot n3Ballot = new Ballot(9, N3);
 
-        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, new Prepare(G, S, n3s));
-        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, new Chosen(G, S, n3s, command(N2, 1, "x")));
-        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, promise(S, n3s));
-        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, promise(S, new Ballot(9, N1)));
-        dropsAndCounts(LogEvent.FORGED_PROPOSAL, N2, new Propose(G, command(N3, 1, "x")));
+        assertDroppedWithEvent(LogEvent.FORGED_BALLOT, N2, new Prepare(GENERATION, SLOT, n3Ballot));
+        assertDroppedWithEvent(
+                LogEvent.FORGED_BALLOT,
+                N2,
+                new Chosen(GENERATION, SLOT, n3Ballot, command(N2, 1, "x")));
+        assertDroppedWithEvent(LogEvent.FORGED_BALLOT, N2, promise(SLOT, n3Ballot));
+        assertDroppedWithEvent(LogEvent.FORGED_BALLOT, N2, promise(SLOT, new Ballot(9, N1)));
+        assertDroppedWithEvent(
+                LogEvent.FORGED_PROPOSAL, N2, new Propose(GENERATION, command(N3, 1, "x")));
     }
 
     @Test
-    void answersThatNobodyAskedForAreDropped() {
-        solo.lead();
-        Ballot mine = solo.ballot();
+    void unsolicitedRepliesAreDropped() {
+        fixture.becomeLeader();
+        Ballot localBallot = fixture.ballot();
 
-        dropsAndCounts(LogEvent.STALE_ANSWER, N2, promise(S, mine));
-        dropsAndCounts(LogEvent.STALE_ANSWER, N2, accepted(S, mine));
-        dropsAndCounts(LogEvent.IMPOSSIBLE_SLOT, N2, accepted(S.next(), mine));
-        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, accepted(S, mine));
-        dropsAndCounts(LogEvent.UNADMITTED_VOTE, N2, new Accepted(G, S, mine, OTHER + 99));
-        dropsAndCounts(LogEvent.OTHER_GENERATION, N2, new Superseded(Generation.FIRST.next(7)), 1);
+        assertDroppedWithEvent(LogEvent.STALE_ANSWER, N2, promise(SLOT, localBallot));
+        assertDroppedWithEvent(LogEvent.STALE_ANSWER, N2, accepted(SLOT, localBallot));
+        assertDroppedWithEvent(LogEvent.IMPOSSIBLE_SLOT, N2, accepted(SLOT.next(), localBallot));
+        assertDroppedWithEvent(LogEvent.NOT_A_VOTER, NON_MEMBER, accepted(SLOT, localBallot));
+        assertDroppedWithEvent(
+                LogEvent.UNADMITTED_VOTE,
+                N2,
+                new Accepted(GENERATION, SLOT, localBallot, PEER_INCARNATION + 99));
+        assertDroppedWithEvent(
+                LogEvent.OTHER_GENERATION, N2, new Superseded(Generation.FIRST.next(7)), 1);
     }
 
     /** One message goes out: it asks what it has missed. */
-    private void dropsAndCounts(LogEvent event, NodeId from, LogMessage message, int sent) {
-        solo.fresh().hear(from, message);
-        assertThat(solo.events).containsExactly(event);
-        assertThat(solo.sent).hasSize(sent);
+    private void assertDroppedWithEvent(
+            LogEvent event, NodeId from, LogMessage message, int expectedSends) {
+        fixture.clearRecorded().receive(from, message);
+        assertThat(fixture.events).containsExactly(event);
+        assertThat(fixture.sentMessages).hasSize(expectedSends);
     }
 
     @Test
-    void aVoteThatComesTwiceCountsOnce() {
-        Voters five =
-                SingleNodeFixture.voting()
+    void duplicatePromiseCountsOnce() {
+        Voters fiveVoters =
+                SingleNodeFixture.admittedVoterState()
                         .snapshot()
                         .voters()
                         .with(new NodeId("n4"), 4)
                         .with(new NodeId("n5"), 5);
-        SingleNodeFixture node =
+        SingleNodeFixture member =
                 new SingleNodeFixture(
-                        DurableState.fresh(Snapshot.initial(five, Bytes.EMPTY), INCARNATION));
-        node.pass(3_000);
-        Ballot mine = node.ballot();
+                        DurableState.fresh(Snapshot.initial(fiveVoters, Bytes.EMPTY), INCARNATION));
+        member.advanceMillis(3_000);
+        Ballot localBallot = member.ballot();
 
-        node.hear(N2, promise(S, mine)).hear(N2, promise(S, mine)).hear(N2, promise(S, mine));
-        assertThat(node.node.isLeading()).isFalse();
+        member.receive(N2, promise(SLOT, localBallot))
+                .receive(N2, promise(SLOT, localBallot))
+                .receive(N2, promise(SLOT, localBallot));
+        assertThat(member.node.isLeading()).isFalse();
 
-        node.hear(N3, new Promise(G, S, mine, OTHER + 1, null));
-        assertThat(node.node.isLeading()).isTrue();
+        member.receive(N3, new Promise(GENERATION, SLOT, localBallot, PEER_INCARNATION + 1, null));
+        assertThat(member.node.isLeading()).isTrue();
     }
 
     @Test
-    void aVoteOfAnAcceptorThatIsGoneDoesNotCount() {
-        solo.pass(3_000);
-        Ballot mine = solo.ballot();
+    void promiseFromAnUnadmittedIncarnationDoesNotCount() {
+        fixture.advanceMillis(3_000);
+        Ballot localBallot = fixture.ballot();
 
-        solo.hear(N2, new Promise(G, S, mine, OTHER + 99, null));
+        fixture.receive(
+                N2, new Promise(GENERATION, SLOT, localBallot, PEER_INCARNATION + 99, null));
 
-        assertThat(solo.node.isLeading()).isFalse();
-        assertThat(solo.events).contains(LogEvent.UNADMITTED_VOTE);
+        assertThat(fixture.node.isLeading()).isFalse();
+        assertThat(fixture.events).contains(LogEvent.UNADMITTED_VOTE);
     }
 
     @Test
-    void aNewProposerProposesWhatWasAcceptedInTheHighestBallot() {
+    void newLeaderProposesTheEntryAcceptedInTheHighestBallot() {
         Entry low = command(N2, 1, "low");
         Entry high = command(N3, 2, "high");
-        solo.hear(N2, new Accept(G, S, new Ballot(1, N2), low)).fresh().pass(10_000);
-        Ballot mine = solo.ballot();
+        fixture.receive(N2, new Accept(GENERATION, SLOT, new Ballot(1, N2), low))
+                .clearRecorded()
+                .advanceMillis(10_000);
+        Ballot localBallot = fixture.ballot();
 
-        solo.hear(N3, new Promise(G, S, mine, OTHER + 1, new Vote(S, new Ballot(2, N3), high)));
+        fixture.receive(
+                N3,
+                new Promise(
+                        GENERATION,
+                        SLOT,
+                        localBallot,
+                        PEER_INCARNATION + 1,
+                        new Vote(SLOT, new Ballot(2, N3), high)));
 
-        assertThat(solo.sentTo(N2)).contains(new Accept(G, S, mine, high));
+        assertThat(fixture.sentTo(N2)).contains(new Accept(GENERATION, SLOT, localBallot, high));
     }
 
     @Test
-    void aLeaderAsksForPromisesOnceAndForEachEntryOnce() {
-        solo.lead().fresh();
-        Ballot mine = solo.ballot();
+    void stableLeaderSkipsThePreparePhaseForLaterEntries() {
+        fixture.becomeLeader().clearRecorded();
+        Ballot localBallot = fixture.ballot();
 
         for (int i = 1; i <= 3; i++) {
             LogSlot slot = new LogSlot(i);
-            Entry entry = new Entry.Command(solo.node.nextId(), Bytes.ofText("c" + i));
-            solo.act(solo.node.propose(entry, TIMEOUT_NANOS, solo.nowNanos));
-            solo.hear(N2, accepted(slot, mine));
+            Entry entry = new Entry.Command(fixture.node.newProposalId(), Bytes.ofText("c" + i));
+            fixture.execute(fixture.node.propose(entry, TIMEOUT_NANOS, fixture.nowNanos));
+            fixture.receive(N2, accepted(slot, localBallot));
         }
 
-        assertThat(solo.applied).endsWith("c1", "c2", "c3");
-        assertThat(solo.sentTo(N2))
+        assertThat(fixture.appliedCommands).endsWith("c1", "c2", "c3");
+        assertThat(fixture.sentTo(N2))
                 .extracting(message -> message.getClass().getSimpleName())
                 .containsExactly("Accept", "Chosen", "Accept", "Chosen", "Accept", "Chosen");
-        assertThat(solo.notices).filteredOn(ProposalOutcome.class::isInstance).hasSize(3);
+        assertThat(fixture.notifications).filteredOn(ProposalOutcome.class::isInstance).hasSize(3);
     }
 
     @Test
-    void aBallotIsOnDiskBeforeAnybodyHearsOfIt() {
-        Effects effects = solo.node.tick(0);
-        for (long now = 0; effects.then().sends().isEmpty(); now += SingleNodeFixture.MILLIS) {
-            effects = solo.node.tick(now);
+    void ballotIsPersistedBeforePrepareIsSent() {
+        Effects effects = fixture.node.tick(0);
+        for (long now = 0;
+                effects.afterPersist().sends().isEmpty();
+                now += SingleNodeFixture.NANOS_PER_MILLI) {
+            effects = fixture.node.tick(now);
         }
 
-        assertThat(effects.persist()).containsExactly(SingleNodeFixture.stored(solo.ballot()));
-        assertThat(effects.then().sends()).extracting(Effects.Send::to).containsExactly(N1, N2, N3);
+        assertThat(effects.writes())
+                .containsExactly(SingleNodeFixture.acceptorWrite(fixture.ballot()));
+        assertThat(effects.afterPersist().sends())
+                .extracting(Effects.Send::to)
+                .containsExactly(N1, N2, N3);
     }
 
     @Test
     void aRestartedProposerUsesAHigherBallot() {
-        solo.pass(3_000);
-        Ballot before = solo.ballot();
+        fixture.advanceMillis(3_000);
+        Ballot before = fixture.ballot();
 
-        SingleNodeFixture restarted = new SingleNodeFixture(solo.disk).pass(3_000);
+        SingleNodeFixture restarted =
+                new SingleNodeFixture(fixture.durableState).advanceMillis(3_000);
 
         assertThat(before.isBelow(restarted.ballot())).isTrue();
     }
 
     @Test
-    void aLeaderThatStoodStillForAMinuteLeadsNoLonger() {
-        solo.lead();
-        assertThat(solo.proposer().confirmedSinceNanos()).isNotNull();
-        solo.nowNanos += 60_000 * SingleNodeFixture.MILLIS;
+    void leaderStepsDownAfterAOneMinutePause() {
+        fixture.becomeLeader();
+        assertThat(fixture.proposer().confirmedSinceNanos()).isNotNull();
+        fixture.nowNanos += 60_000 * SingleNodeFixture.NANOS_PER_MILLI;
 
-        solo.fresh().act(solo.node.tick(solo.nowNanos));
+        fixture.clearRecorded().execute(fixture.node.tick(fixture.nowNanos));
 
-        assertThat(solo.node.isLeading()).isFalse();
-        assertThat(solo.proposer().confirmedSinceNanos()).isNull();
-        assertThat(solo.events).contains(LogEvent.MAJORITY_LOST);
+        assertThat(fixture.node.isLeading()).isFalse();
+        assertThat(fixture.proposer().confirmedSinceNanos()).isNull();
+        assertThat(fixture.events).contains(LogEvent.MAJORITY_LOST);
     }
 
     @Test
-    void aConfirmationCountsFromWhenItWasAskedFor() {
-        solo.lead();
+    void leadershipIsConfirmedAsOfTheStartOfTheHeartbeatRound() {
+        fixture.becomeLeader();
         Confirm first = confirmSentTo(N2);
-        solo.fresh();
-        solo.nowNanos += 10 * SingleNodeFixture.MILLIS;
-        long asked = solo.nowNanos;
-        solo.act(solo.node.confirm(asked));
-        assertThat(solo.sent).as("one round at a time").isEmpty();
+        fixture.clearRecorded();
+        fixture.nowNanos += 10 * SingleNodeFixture.NANOS_PER_MILLI;
+        long requestedAtNanos = fixture.nowNanos;
+        fixture.execute(fixture.node.confirmLeadership(requestedAtNanos));
+        assertThat(fixture.sentMessages).as("one round at a time").isEmpty();
 
-        solo.hear(N2, confirmed(first));
+        fixture.receive(N2, confirmed(first));
         Confirm second = confirmSentTo(N2);
-        solo.nowNanos += 10 * SingleNodeFixture.MILLIS;
-        solo.fresh().hear(N2, confirmed(first)).hear(N3, confirmed(second, OTHER + 1));
+        fixture.nowNanos += 10 * SingleNodeFixture.NANOS_PER_MILLI;
+        fixture.clearRecorded()
+                .receive(N2, confirmed(first))
+                .receive(N3, confirmed(second, PEER_INCARNATION + 1));
 
-        assertThat(solo.notices)
+        assertThat(fixture.notifications)
                 .containsExactly(
                         new LogNotification.LeadershipConfirmed(
-                                solo.ballot().round(), solo.node.next(), asked));
+                                fixture.ballot().round(),
+                                fixture.node.nextSlot(),
+                                requestedAtNanos));
     }
 
     private Confirm confirmSentTo(NodeId peer) {
         return (Confirm)
-                solo.sentTo(peer).stream()
+                fixture.sentTo(peer).stream()
                         .filter(Confirm.class::isInstance)
                         .findFirst()
                         .orElseThrow();
     }
 
     private static Confirmed confirmed(Confirm request) {
-        return confirmed(request, OTHER);
+        return confirmed(request, PEER_INCARNATION);
     }
 
     private static Confirmed confirmed(Confirm request, long incarnation) {
-        return new Confirmed(G, request.slot(), request.ballot(), incarnation, request.round());
+        return new Confirmed(
+                GENERATION, request.slot(), request.ballot(), incarnation, request.round());
     }
 
     @Test
-    void aVoterWithoutItsDiskIsAdmittedByTheLog() {
-        solo.lead().fresh();
+    void leaderProposesToAdmitTheNewIncarnationOfAVoter() {
+        fixture.becomeLeader().clearRecorded();
 
-        solo.hear(N2, new Unadmitted(G, S, solo.ballot(), 0xdd));
+        fixture.receive(N2, new Unadmitted(GENERATION, SLOT, fixture.ballot(), 0xdd));
 
-        assertThat(solo.sentTo(N3))
+        assertThat(fixture.sentTo(N3))
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Accept.class,
@@ -264,145 +309,161 @@ class PaxosNodeTest {
     }
 
     @Test
-    void aVoterThatIsNotAdmittedSaysSo() {
+    void unadmittedVoterRepliesUnadmittedAndNeverCampaigns() {
         DurableState wiped =
-                DurableState.fresh(SingleNodeFixture.voting().snapshot(), INCARNATION + 1);
-        SingleNodeFixture node = new SingleNodeFixture(wiped);
+                DurableState.fresh(
+                        SingleNodeFixture.admittedVoterState().snapshot(), INCARNATION + 1);
+        SingleNodeFixture member = new SingleNodeFixture(wiped);
 
-        node.hear(N2, new Prepare(G, S, new Ballot(3, N2)));
+        member.receive(N2, new Prepare(GENERATION, SLOT, new Ballot(3, N2)));
 
-        assertThat(node.sentTo(N2))
-                .containsExactly(new Unadmitted(G, S, new Ballot(3, N2), INCARNATION + 1));
-        assertThat(node.pass(60_000).ballot()).isEqualTo(Ballot.NONE);
+        assertThat(member.sentTo(N2))
+                .containsExactly(
+                        new Unadmitted(GENERATION, SLOT, new Ballot(3, N2), INCARNATION + 1));
+        assertThat(member.advanceMillis(60_000).ballot()).isEqualTo(Ballot.NONE);
     }
 
     @Test
-    void aVoterThatMayHaveForgottenItsVoteGoesOnAsAnotherAcceptor() {
-        solo.hear(N2, new Prepare(G, S, new Ballot(3, N2)));
+    void voterTakesANewIncarnationAfterADiskRollback() {
+        fixture.receive(N2, new Prepare(GENERATION, SLOT, new Ballot(3, N2)));
 
-        solo.act(solo.node.forgot(solo.nowNanos));
+        fixture.execute(fixture.node.onRollbackDetected(fixture.nowNanos));
 
-        assertThat(solo.node.mayVote()).isFalse();
-        assertThat(AcceptorState.of(solo.disk).promised()).isEqualTo(Ballot.NONE);
-        assertThat(solo.disk.incarnation())
+        assertThat(fixture.node.canVote()).isFalse();
+        assertThat(AcceptorState.of(fixture.durableState).promised()).isEqualTo(Ballot.NONE);
+        assertThat(fixture.durableState.incarnation())
                 .isNotEqualTo(INCARNATION)
-                .isEqualTo(solo.node.incarnationOf(N1));
+                .isEqualTo(fixture.node.incarnationOf(N1));
     }
 
     @Test
     void proposalsBeyondTheLimitAreRejected() {
         List<ProposalId> ids = new ArrayList<>();
-        for (int i = 0; i <= LogSettings.DEFAULT.pendingProposals(); i++) {
-            Entry entry = new Entry.Command(solo.node.nextId(), Bytes.EMPTY);
+        for (int i = 0; i <= LogSettings.DEFAULT.maxPendingProposals(); i++) {
+            Entry entry = new Entry.Command(fixture.node.newProposalId(), Bytes.EMPTY);
             ids.add(entry.id());
-            solo.act(solo.node.propose(entry, TIMEOUT_NANOS, solo.nowNanos));
+            fixture.execute(fixture.node.propose(entry, TIMEOUT_NANOS, fixture.nowNanos));
         }
 
-        assertThat(solo.notices)
+        assertThat(fixture.notifications)
                 .containsExactly(
-                        new ProposalOutcome.Refused(ids.getLast(), ProposalOutcome.Cause.FULL));
-        assertThat(solo.events).containsExactly(LogEvent.PROPOSALS_FULL);
+                        new ProposalOutcome.Rejected(ids.getLast(), ProposalOutcome.Cause.FULL));
+        assertThat(fixture.events).containsExactly(LogEvent.PROPOSALS_FULL);
     }
 
     @Test
-    void aProposalThatNobodyHeardOfHasSurelyNoEffect() {
-        Entry entry = new Entry.Command(solo.node.nextId(), Bytes.EMPTY);
-        solo.act(solo.node.propose(entry, TIMEOUT_NANOS, solo.nowNanos));
-        solo.pass(5_000);
+    void proposalThatWasNeverSentTimesOutWithNoLeader() {
+        Entry entry = new Entry.Command(fixture.node.newProposalId(), Bytes.EMPTY);
+        fixture.execute(fixture.node.propose(entry, TIMEOUT_NANOS, fixture.nowNanos));
+        fixture.advanceMillis(5_000);
 
-        assertThat(solo.notices)
+        assertThat(fixture.notifications)
                 .containsExactly(
-                        new ProposalOutcome.Refused(entry.id(), ProposalOutcome.Cause.NO_LEADER));
+                        new ProposalOutcome.Rejected(entry.id(), ProposalOutcome.Cause.NO_LEADER));
     }
 
     @Test
-    void aNodeThatHasYetToJoinTellsWhatBecameOfItsProposals() {
+    void joiningNodeReportsTheTimeoutOfItsProposals() {
         SingleNodeFixture joining =
-                new SingleNodeFixture(DurableState.fresh(Snapshot.NOTHING, INCARNATION));
-        Entry entry = new Entry.Command(joining.node.nextId(), Bytes.EMPTY);
+                new SingleNodeFixture(DurableState.fresh(Snapshot.EMPTY, INCARNATION));
+        Entry entry = new Entry.Command(joining.node.newProposalId(), Bytes.EMPTY);
 
-        joining.act(joining.node.propose(entry, TIMEOUT_NANOS, 0));
-        joining.pass(5_000);
+        joining.execute(joining.node.propose(entry, TIMEOUT_NANOS, 0));
+        joining.advanceMillis(5_000);
 
-        assertThat(joining.notices)
+        assertThat(joining.notifications)
                 .containsExactly(
-                        new ProposalOutcome.Refused(entry.id(), ProposalOutcome.Cause.NO_LEADER));
+                        new ProposalOutcome.Rejected(entry.id(), ProposalOutcome.Cause.NO_LEADER));
     }
 
     @Test
-    void newVotersAreAskedForPromisesBeforeAnythingIsProposedToThem() {
+    void leaderRepeatsThePreparePhaseAfterTheVotersChange() {
         NodeId n4 = new NodeId("n4");
         NodeId n5 = new NodeId("n5");
-        Voters before = SingleNodeFixture.voting().snapshot().voters();
-        Voters after = Voters.NOBODY.with(N1, INCARNATION).with(n4, 4).with(n5, 5);
-        Entry theirs = command(n5, 5, "theirs");
-        LogSlot second = S.next();
-        solo.lead().fresh();
-        Ballot mine = solo.ballot();
+        Voters before = SingleNodeFixture.admittedVoterState().snapshot().voters();
+        Voters after = Voters.EMPTY.with(N1, INCARNATION).with(n4, 4).with(n5, 5);
+        Entry peerEntry = command(n5, 5, "theirs");
+        LogSlot second = SLOT.next();
+        fixture.becomeLeader().clearRecorded();
+        Ballot localBallot = fixture.ballot();
 
-        Entry change = new Entry.ChangeVoters(solo.node.nextId(), before, after);
-        Entry own = new Entry.Command(solo.node.nextId(), Bytes.ofText("own"));
-        solo.act(solo.node.propose(change, TIMEOUT_NANOS, solo.nowNanos));
-        solo.act(solo.node.propose(own, TIMEOUT_NANOS, solo.nowNanos));
-        solo.hear(N2, accepted(S, mine));
-        assertThat(solo.sentTo(n4))
-                .containsExactly(new Chosen(G, S, mine, change), new Prepare(G, second, mine));
+        Entry change = new Entry.ChangeVoters(fixture.node.newProposalId(), before, after);
+        Entry localEntry = new Entry.Command(fixture.node.newProposalId(), Bytes.ofText("own"));
+        fixture.execute(fixture.node.propose(change, TIMEOUT_NANOS, fixture.nowNanos));
+        fixture.execute(fixture.node.propose(localEntry, TIMEOUT_NANOS, fixture.nowNanos));
+        fixture.receive(N2, accepted(SLOT, localBallot));
+        assertThat(fixture.sentTo(n4))
+                .containsExactly(
+                        new Chosen(GENERATION, SLOT, localBallot, change),
+                        new Prepare(GENERATION, second, localBallot));
 
-        Vote vote = new Vote(second, new Ballot(1, n5), theirs);
-        solo.hear(N2, new Promise(G, second, mine, OTHER, null));
-        assertThat(solo.events).contains(LogEvent.NOT_A_VOTER);
-        solo.hear(n5, new Promise(G, second, mine, 5, vote));
-        assertThat(solo.sentTo(n4)).contains(new Accept(G, second, mine, theirs));
+        Vote vote = new Vote(second, new Ballot(1, n5), peerEntry);
+        fixture.receive(N2, new Promise(GENERATION, second, localBallot, PEER_INCARNATION, null));
+        assertThat(fixture.events).contains(LogEvent.NOT_A_VOTER);
+        fixture.receive(n5, new Promise(GENERATION, second, localBallot, 5, vote));
+        assertThat(fixture.sentTo(n4))
+                .contains(new Accept(GENERATION, second, localBallot, peerEntry));
     }
 
     @Test
-    void aProposalThatWasToldToSomebodyMayYetBeChosen() {
-        solo.lead().fresh();
-        Entry entry = new Entry.Command(solo.node.nextId(), Bytes.EMPTY);
-        solo.act(solo.node.propose(entry, TIMEOUT_NANOS, solo.nowNanos));
-        solo.pass(5_000);
+    void proposalThatWasSentTimesOutWithUnknownOutcome() {
+        fixture.becomeLeader().clearRecorded();
+        Entry entry = new Entry.Command(fixture.node.newProposalId(), Bytes.EMPTY);
+        fixture.execute(fixture.node.propose(entry, TIMEOUT_NANOS, fixture.nowNanos));
+        fixture.advanceMillis(5_000);
 
-        assertThat(solo.notices)
+        assertThat(fixture.notifications)
                 .filteredOn(ProposalOutcome.class::isInstance)
                 .containsExactly(new ProposalOutcome.Unknown(entry.id()));
     }
 
     @Test
-    void aMessageOfAnOlderGenerationIsAnsweredAndNotListenedTo() {
-        Generation later = Generation.FIRST.next(7);
-        SingleNodeFixture node =
+    void messageFromAnOlderGenerationGetsAReplyButChangesNoState() {
+        Generation newerGeneration = Generation.FIRST.next(7);
+        SingleNodeFixture member =
                 new SingleNodeFixture(
                         DurableState.fresh(
-                                SingleNodeFixture.voting().snapshot().in(later), INCARNATION));
+                                SingleNodeFixture.admittedVoterState()
+                                        .snapshot()
+                                        .withGeneration(newerGeneration),
+                                INCARNATION));
 
-        node.hear(N2, new Prepare(G, S, new Ballot(3, N2))).hear(N2, new CatchUp(G, S, OTHER));
+        member.receive(N2, new Prepare(GENERATION, SLOT, new Ballot(3, N2)))
+                .receive(N2, new CatchUp(GENERATION, SLOT, PEER_INCARNATION));
 
-        assertThat(node.sentTo(N2))
+        assertThat(member.sentTo(N2))
                 .containsExactly(
-                        new Superseded(later),
-                        new Install(SingleNodeFixture.voting().snapshot().in(later)));
-        assertThat(AcceptorState.of(node.disk).promised()).isEqualTo(Ballot.NONE);
-        assertThat(node.events)
+                        new Superseded(newerGeneration),
+                        new Install(
+                                SingleNodeFixture.admittedVoterState()
+                                        .snapshot()
+                                        .withGeneration(newerGeneration)));
+        assertThat(AcceptorState.of(member.durableState).promised()).isEqualTo(Ballot.NONE);
+        assertThat(member.events)
                 .containsExactly(LogEvent.OTHER_GENERATION, LogEvent.OTHER_GENERATION);
     }
 
     @Test
-    void aNodeFollowsIntoALaterGenerationAsANewAcceptor() {
-        Generation later = Generation.FIRST.next(7);
-        Snapshot theirs =
+    void nodeAdoptsANewerGenerationUnderANewIncarnation() {
+        Generation newerGeneration = Generation.FIRST.next(7);
+        Snapshot peerSnapshot =
                 new Snapshot(
-                        later, new LogSlot(9), Voters.NOBODY.with(N2, 5), List.of(), Bytes.EMPTY);
+                        newerGeneration,
+                        new LogSlot(9),
+                        Voters.EMPTY.with(N2, 5),
+                        List.of(),
+                        Bytes.EMPTY);
 
-        solo.hear(N2, new Superseded(later));
-        assertThat(solo.sentTo(N2)).containsExactly(new CatchUp(G, S, INCARNATION));
-        solo.hear(N3, new Install(theirs));
-        assertThat(solo.node.generation()).as("n3 was not asked").isEqualTo(G);
-        solo.hear(N2, new Install(theirs));
+        fixture.receive(N2, new Superseded(newerGeneration));
+        assertThat(fixture.sentTo(N2)).containsExactly(new CatchUp(GENERATION, SLOT, INCARNATION));
+        fixture.receive(N3, new Install(peerSnapshot));
+        assertThat(fixture.node.generation()).as("n3 was not asked").isEqualTo(GENERATION);
+        fixture.receive(N2, new Install(peerSnapshot));
 
-        assertThat(solo.node.generation()).isEqualTo(later);
-        assertThat(solo.node.next()).isEqualTo(new LogSlot(10));
-        assertThat(solo.node.mayVote()).isFalse();
-        assertThat(solo.disk.incarnation()).isNotEqualTo(INCARNATION);
-        assertThat(solo.events).contains(LogEvent.GENERATION_ADOPTED);
+        assertThat(fixture.node.generation()).isEqualTo(newerGeneration);
+        assertThat(fixture.node.nextSlot()).isEqualTo(new LogSlot(10));
+        assertThat(fixture.node.canVote()).isFalse();
+        assertThat(fixture.durableState.incarnation()).isNotEqualTo(INCARNATION);
+        assertThat(fixture.events).contains(LogEvent.GENERATION_ADOPTED);
     }
 }

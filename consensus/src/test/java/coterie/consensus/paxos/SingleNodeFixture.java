@@ -32,17 +32,17 @@ final class SingleNodeFixture implements StateMachine {
     static final NodeId N1 = new NodeId("n1");
     static final NodeId N2 = new NodeId("n2");
     static final NodeId N3 = new NodeId("n3");
-    static final NodeId STRANGER = new NodeId("stranger");
+    static final NodeId NON_MEMBER = new NodeId("stranger");
     static final long INCARNATION = 0xa1;
-    static final long OTHER = 0xb2;
-    static final long MILLIS = 1_000_000;
+    static final long PEER_INCARNATION = 0xb2;
+    static final long NANOS_PER_MILLI = 1_000_000;
 
-    final List<Effects.Send> sent = new ArrayList<>();
-    final List<LogNotification> notices = new ArrayList<>();
+    final List<Effects.Send> sentMessages = new ArrayList<>();
+    final List<LogNotification> notifications = new ArrayList<>();
     final List<Enum<?>> events = new ArrayList<>();
-    final List<String> applied = new ArrayList<>();
+    final List<String> appliedCommands = new ArrayList<>();
     final LogNode node;
-    DurableState disk;
+    DurableState durableState;
     long nowNanos;
 
     SingleNodeFixture(DurableState state) {
@@ -50,20 +50,24 @@ final class SingleNodeFixture implements StateMachine {
     }
 
     SingleNodeFixture(DurableState state, LogSettings settings) {
-        disk = state;
+        durableState = state;
         node =
                 new LogNode(
                         Paxos::new, N1, state, this, settings, new SplittableRandom(1), nowNanos);
     }
 
     /** Three voters that have all been admitted; slot 1 is next. */
-    static DurableState voting() {
-        Voters voters = Voters.NOBODY.with(N1, INCARNATION).with(N2, OTHER).with(N3, OTHER + 1);
+    static DurableState admittedVoterState() {
+        Voters voters =
+                Voters.EMPTY
+                        .with(N1, INCARNATION)
+                        .with(N2, PEER_INCARNATION)
+                        .with(N3, PEER_INCARNATION + 1);
         return DurableState.fresh(Snapshot.initial(voters, Bytes.EMPTY), INCARNATION);
     }
 
     /** Three founders of whom nobody has met another. */
-    static DurableState initial(long incarnation) {
+    static DurableState bootstrapState(long incarnation) {
         return DurableState.fresh(
                 Snapshot.initial(Voters.initial(List.of(N1, N2, N3)), Bytes.EMPTY), incarnation);
     }
@@ -74,38 +78,38 @@ final class SingleNodeFixture implements StateMachine {
     }
 
     /** Forgets what was sent, told and counted so far. */
-    SingleNodeFixture fresh() {
-        sent.clear();
-        notices.clear();
+    SingleNodeFixture clearRecorded() {
+        sentMessages.clear();
+        notifications.clear();
         events.clear();
         return this;
     }
 
-    SingleNodeFixture hear(NodeId from, LogMessage message) {
-        act(node.receive(from, message, nowNanos));
+    SingleNodeFixture receive(NodeId from, LogMessage message) {
+        execute(node.receive(from, message, nowNanos));
         return this;
     }
 
-    SingleNodeFixture pass(long millis) {
-        for (long left = millis; left > 0; left -= 50) {
-            nowNanos += 50 * MILLIS;
-            act(node.tick(nowNanos));
+    SingleNodeFixture advanceMillis(long millis) {
+        for (long remainingMillis = millis; remainingMillis > 0; remainingMillis -= 50) {
+            nowNanos += 50 * NANOS_PER_MILLI;
+            execute(node.tick(nowNanos));
         }
         return this;
     }
 
-    void act(Effects effects) {
-        Deque<Effects> todo = new ArrayDeque<>(List.of(effects));
-        while (!todo.isEmpty()) {
-            Effects next = todo.removeFirst();
-            next.persist().forEach(record -> disk = disk.with(record));
-            notices.addAll(next.then().notices());
-            events.addAll(next.then().events());
-            for (Effects.Send send : next.then().sends()) {
+    void execute(Effects effects) {
+        Deque<Effects> queue = new ArrayDeque<>(List.of(effects));
+        while (!queue.isEmpty()) {
+            Effects next = queue.removeFirst();
+            next.writes().forEach(write -> durableState = durableState.with(write));
+            notifications.addAll(next.afterPersist().notifications());
+            events.addAll(next.afterPersist().events());
+            for (Effects.Send send : next.afterPersist().sends()) {
                 if (send.to().equals(N1)) {
-                    todo.addLast(node.receive(N1, send.message(), nowNanos));
+                    queue.addLast(node.receive(N1, send.message(), nowNanos));
                 } else {
-                    sent.add(send);
+                    sentMessages.add(send);
                 }
             }
         }
@@ -113,19 +117,19 @@ final class SingleNodeFixture implements StateMachine {
 
     /** What it sent to one of them. */
     List<LogMessage> sentTo(NodeId peer) {
-        return sent.stream()
+        return sentMessages.stream()
                 .filter(send -> send.to().equals(peer))
                 .map(send -> send.message())
                 .toList();
     }
 
     /** Makes it lead, with the promises of n2, which has accepted nothing. */
-    SingleNodeFixture lead() {
+    SingleNodeFixture becomeLeader() {
         while (!node.isLeading()) {
-            pass(50);
+            advanceMillis(50);
             for (LogMessage message : sentTo(N2)) {
                 if (message instanceof PaxosMessage.Prepare prepare) {
-                    hear(N2, promise(prepare.slot(), prepare.ballot()));
+                    receive(N2, promise(prepare.slot(), prepare.ballot()));
                     break;
                 }
             }
@@ -134,27 +138,28 @@ final class SingleNodeFixture implements StateMachine {
     }
 
     static PaxosMessage.Promise promise(LogSlot slot, Ballot ballot) {
-        return new PaxosMessage.Promise(Generation.FIRST, slot, ballot, OTHER, null);
+        return new PaxosMessage.Promise(Generation.FIRST, slot, ballot, PEER_INCARNATION, null);
     }
 
     static PaxosMessage.Accepted accepted(LogSlot slot, Ballot ballot) {
-        return new PaxosMessage.Accepted(Generation.FIRST, slot, ballot, OTHER);
+        return new PaxosMessage.Accepted(Generation.FIRST, slot, ballot, PEER_INCARNATION);
     }
 
     @Override
     public void apply(LogSlot slot, Bytes command) {
-        applied.add(new String(command.toArray(), java.nio.charset.StandardCharsets.UTF_8));
+        appliedCommands.add(new String(command.toArray(), java.nio.charset.StandardCharsets.UTF_8));
     }
 
     @Override
     public Bytes snapshot() {
-        return Bytes.ofText(String.join(",", applied));
+        return Bytes.ofText(String.join(",", appliedCommands));
     }
 
     @Override
     public void restore(Bytes snapshot) {
-        applied.clear();
-        applied.add(new String(snapshot.toArray(), java.nio.charset.StandardCharsets.UTF_8));
+        appliedCommands.clear();
+        appliedCommands.add(
+                new String(snapshot.toArray(), java.nio.charset.StandardCharsets.UTF_8));
     }
 
     @Override
@@ -170,11 +175,11 @@ final class SingleNodeFixture implements StateMachine {
         return proposer().ballot();
     }
 
-    static StateWrite stored(Ballot promised) {
+    static StateWrite acceptorWrite(Ballot promised) {
         return new StateWrite.Voted(new AcceptorState(promised, null));
     }
 
-    static StateWrite stored(Vote vote) {
+    static StateWrite acceptorWrite(Vote vote) {
         return new StateWrite.Voted(new AcceptorState(vote.ballot(), vote));
     }
 }

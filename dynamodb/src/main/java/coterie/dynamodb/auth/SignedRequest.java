@@ -87,14 +87,14 @@ public final class SignedRequest {
     /** Whether one of the secrets has signed these headers and this body. */
     public boolean isSignedBy(List<String> secrets, byte[] body) {
         try {
-            String request = "POST\n/\n\n" + canonicalHeaders + "\n" + sha256(body);
-            String signed =
+            String canonicalRequest = "POST\n/\n\n" + canonicalHeaders + "\n" + sha256(body);
+            String stringToSign =
                     String.join(
                             "\n",
                             ALGORITHM,
                             timestamp,
                             String.join("/", scope),
-                            sha256(request.getBytes(ISO_8859_1)));
+                            sha256(canonicalRequest.getBytes(ISO_8859_1)));
             Mac mac = Mac.getInstance(HMAC);
             boolean matches = false;
             for (String secret : secrets) {
@@ -102,7 +102,7 @@ public final class SignedRequest {
                 for (String part : scope) {
                     key = hmac(mac, key, part);
                 }
-                String expected = HexFormat.of().formatHex(hmac(mac, key, signed));
+                String expected = HexFormat.of().formatHex(hmac(mac, key, stringToSign));
                 matches |= MessageDigest.isEqual(expected.getBytes(ISO_8859_1), signature);
             }
             return matches;

@@ -45,7 +45,7 @@ public record Evaluator(Item item) {
     }
 
     /** Evaluates an operand of an update, which must exist. */
-    AttributeValue require(Expression operand) {
+    AttributeValue evaluateRequired(Expression operand) {
         AttributeValue value = evaluate(operand);
         if (value == null) {
             throw validation(
@@ -54,8 +54,8 @@ public record Evaluator(Item item) {
         return value;
     }
 
-    private AttributeValue require(Expression operand, AttributeType type) {
-        AttributeValue value = require(operand);
+    private AttributeValue evaluateRequired(Expression operand, AttributeType type) {
+        AttributeValue value = evaluateRequired(operand);
         if (value.type() != type) {
             throw wrongType();
         }
@@ -63,7 +63,7 @@ public record Evaluator(Item item) {
     }
 
     /** Unwraps further negations, which no nesting limit bounds. */
-    private boolean fails(Expression condition) {
+    private boolean evaluateNot(Expression condition) {
         boolean isNegated = true;
         Expression inner = condition;
         while (inner instanceof Call call && call.operator() == Operator.NOT) {
@@ -74,7 +74,7 @@ public record Evaluator(Item item) {
     }
 
     /** A loop, because a stream would take ten stack frames for each level. */
-    private boolean anyIs(boolean result, List<Expression> conditions) {
+    private boolean anyEvaluatesTo(boolean result, List<Expression> conditions) {
         for (Expression condition : conditions) {
             if (matches(condition) == result) {
                 return true;
@@ -87,34 +87,37 @@ public record Evaluator(Item item) {
         Expression first = operands.getFirst();
         Expression last = operands.getLast();
         return switch (operator) {
-            case AND -> bool(!anyIs(false, operands));
-            case OR -> bool(anyIs(true, operands));
-            case NOT -> bool(fails(first));
+            case AND -> bool(!anyEvaluatesTo(false, operands));
+            case OR -> bool(anyEvaluatesTo(true, operands));
+            case NOT -> bool(evaluateNot(first));
             case EQ -> bool(areEqual(first, last));
             case NE -> bool(!areEqual(first, last));
-            case LT -> bool(ascend(first, last, false));
-            case LE -> bool(ascend(first, last, true));
-            case GT -> bool(ascend(last, first, false));
-            case GE -> bool(ascend(last, first, true));
-            case BETWEEN -> bool(ascend(operands.get(1), first, true) && ascend(first, last, true));
+            case LT -> bool(isAscending(first, last, false));
+            case LE -> bool(isAscending(first, last, true));
+            case GT -> bool(isAscending(last, first, false));
+            case GE -> bool(isAscending(last, first, true));
+            case BETWEEN ->
+                    bool(
+                            isAscending(operands.get(1), first, true)
+                                    && isAscending(first, last, true));
             case IN -> bool(operands.stream().skip(1).anyMatch(other -> areEqual(first, other)));
             case ATTRIBUTE_EXISTS -> bool(evaluate(first) != null);
             case ATTRIBUTE_NOT_EXISTS -> bool(evaluate(first) == null);
-            case ATTRIBUTE_TYPE -> bool(hasType(evaluate(first), require(last)));
+            case ATTRIBUTE_TYPE -> bool(hasType(evaluate(first), evaluateRequired(last)));
             case BEGINS_WITH ->
                     bool(
-                            evaluate(first) instanceof Scalar whole
+                            evaluate(first) instanceof Scalar container
                                     && evaluate(last) instanceof Scalar prefix
-                                    && beginsWith(whole, prefix));
+                                    && beginsWith(container, prefix));
             case CONTAINS -> bool(contains(evaluate(first), evaluate(last)));
             case SIZE -> size(evaluate(first));
-            case IF_NOT_EXISTS -> require(evaluate(first) == null ? last : first);
+            case IF_NOT_EXISTS -> evaluateRequired(evaluate(first) == null ? last : first);
             case PLUS -> Scalar.number(decimal(first).add(decimal(last)).toString());
             case MINUS -> Scalar.number(decimal(first).subtract(decimal(last)).toString());
             case LIST_APPEND ->
                     append(
-                            (ListValue) require(first, AttributeType.L),
-                            (ListValue) require(last, AttributeType.L));
+                            (ListValue) evaluateRequired(first, AttributeType.L),
+                            (ListValue) evaluateRequired(last, AttributeType.L));
         };
     }
 
@@ -127,7 +130,7 @@ public record Evaluator(Item item) {
     }
 
     private BigDecimal decimal(Expression operand) {
-        return ((Scalar) require(operand, AttributeType.N)).decimal();
+        return ((Scalar) evaluateRequired(operand, AttributeType.N)).decimal();
     }
 
     private boolean areEqual(Expression left, Expression right) {
@@ -135,7 +138,7 @@ public record Evaluator(Item item) {
         return value != null && value.equals(evaluate(right));
     }
 
-    private boolean ascend(Expression lower, Expression upper, boolean mayBeEqual) {
+    private boolean isAscending(Expression lower, Expression upper, boolean mayBeEqual) {
         return evaluate(lower) instanceof Scalar low
                 && evaluate(upper) instanceof Scalar high
                 && low.type() == high.type()
@@ -143,48 +146,49 @@ public record Evaluator(Item item) {
                 && (mayBeEqual ? low.compareTo(high) <= 0 : low.compareTo(high) < 0);
     }
 
-    private static boolean canContain(Scalar whole, Scalar part) {
-        return whole.type() == part.type()
-                && (whole.type() == AttributeType.S || whole.type() == AttributeType.B)
-                && whole.bytes().length >= part.bytes().length;
+    private static boolean canContain(Scalar container, Scalar part) {
+        return container.type() == part.type()
+                && (container.type() == AttributeType.S || container.type() == AttributeType.B)
+                && container.bytes().length >= part.bytes().length;
     }
 
-    private static boolean beginsWith(Scalar whole, Scalar prefix) {
+    private static boolean beginsWith(Scalar container, Scalar prefix) {
         int length = prefix.bytes().length;
-        return canContain(whole, prefix)
-                && Arrays.equals(whole.bytes(), 0, length, prefix.bytes(), 0, length);
+        return canContain(container, prefix)
+                && Arrays.equals(container.bytes(), 0, length, prefix.bytes(), 0, length);
     }
 
-    private static boolean contains(@Nullable AttributeValue whole, @Nullable AttributeValue part) {
-        return switch (whole) {
+    private static boolean contains(
+            @Nullable AttributeValue container, @Nullable AttributeValue part) {
+        return switch (container) {
             case ListValue list -> part != null && list.elements().contains(part);
             case SetValue set -> part instanceof Scalar element && set.elements().contains(element);
             case Scalar text ->
-                    part instanceof Scalar sought
-                            && canContain(text, sought)
-                            && occurs(sought.bytes(), text.bytes());
+                    part instanceof Scalar pattern
+                            && canContain(text, pattern)
+                            && occursIn(pattern.bytes(), text.bytes());
             case null, default -> false;
         };
     }
 
     /** Knuth-Morris-Pratt, because a quadratic search of 400 KB would block the event loop. */
-    private static boolean occurs(byte[] sought, byte[] text) {
-        int[] border = new int[sought.length + 1];
-        border[0] = -1;
-        for (int i = 0; i < sought.length; i++) {
-            border[i + 1] = extend(sought, border, border[i], sought[i]);
+    private static boolean occursIn(byte[] pattern, byte[] text) {
+        int[] failureTable = new int[pattern.length + 1];
+        failureTable[0] = -1;
+        for (int i = 0; i < pattern.length; i++) {
+            failureTable[i + 1] = extendMatch(pattern, failureTable, failureTable[i], pattern[i]);
         }
         int matched = 0;
-        for (int i = 0; i < text.length && matched < sought.length; i++) {
-            matched = extend(sought, border, matched, text[i]);
+        for (int i = 0; i < text.length && matched < pattern.length; i++) {
+            matched = extendMatch(pattern, failureTable, matched, text[i]);
         }
-        return matched == sought.length;
+        return matched == pattern.length;
     }
 
-    private static int extend(byte[] sought, int[] border, int matched, byte next) {
+    private static int extendMatch(byte[] pattern, int[] failureTable, int matched, byte next) {
         int length = matched;
-        while (length >= 0 && sought[length] != next) {
-            length = border[length];
+        while (length >= 0 && pattern[length] != next) {
+            length = failureTable[length];
         }
         return length + 1;
     }
@@ -208,7 +212,7 @@ public record Evaluator(Item item) {
         List<AttributeValue> elements = new ArrayList<>(head.elements());
         elements.addAll(tail.elements());
         ListValue list = ListValue.of(elements);
-        requireFits(list.sizeBytes());
+        checkItemSize(list.sizeBytes());
         return list;
     }
 
@@ -216,7 +220,7 @@ public record Evaluator(Item item) {
      * Also applies to intermediate results, since a short update can copy an attribute hundreds of
      * times.
      */
-    static void requireFits(long sizeBytes) {
+    static void checkItemSize(long sizeBytes) {
         if (sizeBytes > Item.MAX_BYTES) {
             throw validation("Item size to update has exceeded the maximum allowed size");
         }

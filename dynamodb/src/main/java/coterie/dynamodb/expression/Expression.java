@@ -49,7 +49,7 @@ public sealed interface Expression {
     /** An attribute, or a value nested in it. */
     record DocumentPath(List<Step> steps) implements Expression {
         static DocumentPath of(String attribute) {
-            return new DocumentPath(List.of(Step.toName(attribute)));
+            return new DocumentPath(List.of(Step.ofName(attribute)));
         }
 
         public String attribute() {
@@ -73,7 +73,7 @@ public sealed interface Expression {
 
     /** Selects a list's element by its index or, if that is negative, a map's entry by its name. */
     record Step(String name, int index) implements Comparable<Step> {
-        static Step toName(String name) {
+        static Step ofName(String name) {
             return new Step(name, -1);
         }
 

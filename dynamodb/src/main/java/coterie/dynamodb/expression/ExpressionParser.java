@@ -38,7 +38,7 @@ final class ExpressionParser {
     private static final Pattern LIST_INDEX = Pattern.compile("0|[1-9][0-9]*+");
 
     /** Errors other than syntax errors. The first of the earliest kind is reported. */
-    private enum Mistake {
+    private enum ErrorKind {
         PARENTHESES,
         FUNCTION_NAME,
         FUNCTION_USE,
@@ -54,9 +54,9 @@ final class ExpressionParser {
     private final String parameter;
     private final Lexer lexer;
     private final Placeholders placeholders;
-    private final SortedMap<Mistake, String> mistakes = new TreeMap<>();
+    private final SortedMap<ErrorKind, String> errors = new TreeMap<>();
     private boolean isUpdate;
-    private int operators;
+    private int operatorCount;
     private int nesting;
     private int lastGroupStart;
     private int lastGroupEnd;
@@ -77,13 +77,13 @@ final class ExpressionParser {
     }
 
     Expression condition() {
-        return finish(asCondition(junction()));
+        return finish(asCondition(logicalExpression()));
     }
 
     PathTree projection() {
         PathTree tree = new PathTree();
         do {
-            note(Mistake.PATHS, tree.add(path()));
+            recordError(ErrorKind.PATHS, tree.add(path()));
         } while (lexer.accept(","));
         return finish(tree);
     }
@@ -96,15 +96,15 @@ final class ExpressionParser {
         do {
             Update.Kind kind = section();
             if (!sections.add(kind)) {
-                note(
-                        Mistake.SECTION,
+                recordError(
+                        ErrorKind.SECTION,
                         "The \""
                                 + kind
                                 + "\" section can only be used once in an update expression;");
             }
             do {
                 DocumentPath path = path();
-                note(Mistake.PATHS, targets.add(path));
+                recordError(ErrorKind.PATHS, targets.add(path));
                 actions.put(path, action(kind));
             } while (lexer.accept(","));
         } while (!lexer.isAtEnd());
@@ -129,7 +129,7 @@ final class ExpressionParser {
             }
             case ADD, DELETE -> {
                 Literal literal = literal();
-                note(Mistake.ACTION, OperandRules.violation(kind, literal.value().type()));
+                recordError(ErrorKind.ACTION, OperandRules.violation(kind, literal.value().type()));
                 yield new Update.Action(kind, literal);
             }
         };
@@ -146,23 +146,24 @@ final class ExpressionParser {
      * Parses terms joined by {@code OR}, {@code AND} and {@code NOT}. A method for each would
      * double the stack that a nesting level takes.
      */
-    private Expression junction() {
-        Expression any = null;
+    private Expression logicalExpression() {
+        Expression disjunction = null;
         do {
-            Expression all = null;
+            Expression conjunction = null;
             do {
                 int negations = 0;
                 while (lexer.accept("NOT")) {
                     negations++;
                 }
-                all = join(Operator.AND, all, negate(negations, comparison(primary())));
-            } while (continuesWith(Operator.AND, all));
-            any = join(Operator.OR, any, all);
-        } while (continuesWith(Operator.OR, any));
-        return any;
+                conjunction =
+                        join(Operator.AND, conjunction, negate(negations, comparison(primary())));
+            } while (acceptLogicalOperator(Operator.AND, conjunction));
+            disjunction = join(Operator.OR, disjunction, conjunction);
+        } while (acceptLogicalOperator(Operator.OR, disjunction));
+        return disjunction;
     }
 
-    private boolean continuesWith(Operator operator, Expression left) {
+    private boolean acceptLogicalOperator(Operator operator, Expression left) {
         if (lexer.isAt(operator.name())) {
             var _ = asCondition(left);
         }
@@ -220,14 +221,14 @@ final class ExpressionParser {
     }
 
     private Expression group() {
-        int start = lexer.position();
+        int start = lexer.tokenIndex();
         lexer.advance();
-        Expression inner = isUpdate ? sum() : junction();
-        if (lastGroupStart == start + 1 && lastGroupEnd == lexer.position() - 1) {
-            note(Mistake.PARENTHESES, "The expression has redundant parentheses;");
+        Expression inner = isUpdate ? sum() : logicalExpression();
+        if (lastGroupStart == start + 1 && lastGroupEnd == lexer.tokenIndex() - 1) {
+            recordError(ErrorKind.PARENTHESES, "The expression has redundant parentheses;");
         }
         lastGroupStart = start;
-        lastGroupEnd = lexer.position();
+        lastGroupEnd = lexer.tokenIndex();
         lexer.expect(")");
         return inner;
     }
@@ -237,13 +238,13 @@ final class ExpressionParser {
         Operator function = Operator.function(name);
         List<Expression> arguments = arguments();
         if (function == null) {
-            note(Mistake.FUNCTION_NAME, "Invalid function name; function: " + name);
+            recordError(ErrorKind.FUNCTION_NAME, "Invalid function name; function: " + name);
             // Any function will do to continue the search for syntax errors.
             return new Call(Operator.SIZE, arguments);
         }
-        if (function.isOfUpdates() != isUpdate) {
-            note(
-                    Mistake.FUNCTION_NAME,
+        if (function.isUpdateOnly() != isUpdate) {
+            recordError(
+                    ErrorKind.FUNCTION_NAME,
                     "The function is not allowed in "
                             + (isUpdate ? "an update" : "a condition")
                             + " expression; function: "
@@ -266,8 +267,8 @@ final class ExpressionParser {
         String placeholder = placeholder(":");
         AttributeValue value = placeholders.value(placeholder);
         if (value == null) {
-            note(
-                    isUpdate ? Mistake.VALUE : Mistake.NAME,
+            recordError(
+                    isUpdate ? ErrorKind.VALUE : ErrorKind.NAME,
                     "An expression attribute value used in expression is not defined; attribute value: "
                             + placeholder);
         }
@@ -277,15 +278,15 @@ final class ExpressionParser {
     private DocumentPath path() {
         List<Step> steps = new ArrayList<>();
         do {
-            steps.add(Step.toName(name()));
+            steps.add(Step.ofName(name()));
             while (lexer.accept("[")) {
                 steps.add(new Step("", index()));
                 lexer.expect("]");
             }
         } while (lexer.accept("."));
         if (steps.size() > AttributeValue.MAX_DEPTH) {
-            note(
-                    Mistake.NAME,
+            recordError(
+                    ErrorKind.NAME,
                     "The document path has too many nesting levels; nesting levels: "
                             + steps.size());
         }
@@ -309,8 +310,8 @@ final class ExpressionParser {
         if (!lexer.peek().startsWith("#")) {
             String word = word();
             if (ReservedWords.contains(word)) {
-                note(
-                        Mistake.RESERVED_WORD,
+                recordError(
+                        ErrorKind.RESERVED_WORD,
                         "Attribute name is a reserved keyword; reserved keyword: " + word);
             }
             return word;
@@ -318,8 +319,8 @@ final class ExpressionParser {
         String placeholder = placeholder("#");
         String name = placeholders.name(placeholder);
         if (name == null) {
-            note(
-                    Mistake.NAME,
+            recordError(
+                    ErrorKind.NAME,
                     "An expression attribute name used in the document path is not defined;"
                             + " attribute name: "
                             + placeholder);
@@ -353,7 +354,7 @@ final class ExpressionParser {
             throw lexer.syntaxError();
         }
         if (call.operator() == Operator.SIZE) {
-            noteMisuse(call);
+            recordFunctionMisuse(call);
         }
         return term;
     }
@@ -363,33 +364,33 @@ final class ExpressionParser {
             if (call.operator().arity == 0) {
                 throw lexer.syntaxError();
             }
-            noteMisuse(call);
+            recordFunctionMisuse(call);
         }
         return term;
     }
 
-    private void noteMisuse(Call call) {
-        note(
-                Mistake.FUNCTION_USE,
+    private void recordFunctionMisuse(Call call) {
+        recordError(
+                ErrorKind.FUNCTION_USE,
                 "The function is not allowed to be used this way in an expression; function: "
                         + call.operator());
     }
 
     private Call call(Operator operator, List<Expression> operands) {
-        if (++operators > MAX_OPERATORS) {
+        if (++operatorCount > MAX_OPERATORS) {
             throw invalid(
-                    "The expression contains too many operators; operator count: " + operators);
+                    "The expression contains too many operators; operator count: " + operatorCount);
         }
         Call call = new Call(operator, operands);
         // In conditions, the leftmost term with an undefined placeholder or a wrong operand is
         // reported.
-        note(isUpdate ? Mistake.OPERAND : Mistake.NAME, OperandRules.violation(call));
+        recordError(isUpdate ? ErrorKind.OPERAND : ErrorKind.NAME, OperandRules.violation(call));
         return call;
     }
 
-    private void note(Mistake kind, @Nullable String message) {
+    private void recordError(ErrorKind kind, @Nullable String message) {
         if (message != null) {
-            mistakes.putIfAbsent(kind, message);
+            errors.putIfAbsent(kind, message);
         }
     }
 
@@ -397,8 +398,8 @@ final class ExpressionParser {
         if (!lexer.isAtEnd()) {
             throw lexer.syntaxError();
         }
-        if (!mistakes.isEmpty()) {
-            throw invalid(mistakes.firstEntry().getValue());
+        if (!errors.isEmpty()) {
+            throw invalid(errors.firstEntry().getValue());
         }
         return result;
     }

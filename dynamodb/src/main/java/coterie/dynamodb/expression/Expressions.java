@@ -28,9 +28,9 @@ public record Expressions(
     private static final String PROJECTION = "ProjectionExpression";
     private static final String FILTER = "FilterExpression";
     private static final String KEY_CONDITION = "KeyConditionExpression";
-    private static final List<String> EXPRESSIONS =
+    private static final List<String> EXPRESSION_PARAMETERS =
             List.of(UPDATE, CONDITION, PROJECTION, FILTER, KEY_CONDITION);
-    private static final List<String> LEGACY =
+    private static final List<String> LEGACY_PARAMETERS =
             List.of(
                     "AttributesToGet",
                     "AttributeUpdates",
@@ -41,21 +41,24 @@ public record Expressions(
                     "KeyConditions");
 
     /** The kinds of requests that differ in their expressions. */
-    public enum Use {
+    public enum RequestKind {
         GET("", "", ""),
         WRITE(CONDITION, "Expected", "ConditionExpression is"),
         UPDATE(CONDITION, "Expected", "UpdateExpression and ConditionExpression are"),
         QUERY(FILTER, "QueryFilter", "FilterExpression and KeyConditionExpression are"),
         SCAN(FILTER, "ScanFilter", "FilterExpression is");
 
-        private final String condition;
-        private final String legacyCondition;
-        private final String usersOfValues;
+        private final String conditionParameter;
+        private final String legacyConditionParameter;
+        private final String missingExpressionsPhrase;
 
-        Use(String condition, String legacyCondition, String usersOfValues) {
-            this.condition = condition;
-            this.legacyCondition = legacyCondition;
-            this.usersOfValues = usersOfValues;
+        RequestKind(
+                String conditionParameter,
+                String legacyConditionParameter,
+                String missingExpressionsPhrase) {
+            this.conditionParameter = conditionParameter;
+            this.legacyConditionParameter = legacyConditionParameter;
+            this.missingExpressionsPhrase = missingExpressionsPhrase;
         }
     }
 
@@ -63,10 +66,10 @@ public record Expressions(
      * Rejects parameters that exclude each other. DynamoDB does so before it looks at keys and
      * items.
      */
-    public static void checkCombination(JsonNode request, Use use) {
-        List<String> expressions = present(request, EXPRESSIONS);
+    public static void checkParameterCombination(JsonNode request, RequestKind requestKind) {
+        List<String> expressions = presentParameters(request, EXPRESSION_PARAMETERS);
         if (!expressions.isEmpty()) {
-            List<String> legacy = present(request, LEGACY);
+            List<String> legacy = presentParameters(request, LEGACY_PARAMETERS);
             if (!request.has(KEY_CONDITION)) {
                 legacy.remove("KeyConditions");
             }
@@ -85,11 +88,11 @@ public record Expressions(
         if (expressions.isEmpty() && request.has(Placeholders.VALUES)) {
             throw validation(
                     "ExpressionAttributeValues can only be specified when using expressions: {} null",
-                    use.usersOfValues);
+                    requestKind.missingExpressionsPhrase);
         }
     }
 
-    private static List<String> present(JsonNode request, List<String> parameters) {
+    private static List<String> presentParameters(JsonNode request, List<String> parameters) {
         List<String> present = new ArrayList<>();
         for (String parameter : parameters) {
             if (request.has(parameter)) {
@@ -99,9 +102,11 @@ public record Expressions(
         return present;
     }
 
-    /** Parses a request that has passed {@link #checkCombination}. */
-    public static Expressions parse(JsonNode request, Use use) {
-        if (use == Use.QUERY && !request.has(KEY_CONDITION) && !request.has("KeyConditions")) {
+    /** Parses a request that has passed {@link #checkParameterCombination}. */
+    public static Expressions parse(JsonNode request, RequestKind requestKind) {
+        if (requestKind == RequestKind.QUERY
+                && !request.has(KEY_CONDITION)
+                && !request.has("KeyConditions")) {
             throw validation(
                     "Either the KeyConditions or KeyConditionExpression parameter must be"
                             + " specified in the request.");
@@ -112,18 +117,18 @@ public record Expressions(
                         new ExpressionParser(
                                 parameter, request.get(parameter).asText(), placeholders);
         Update update = null;
-        if (use == Use.UPDATE) {
+        if (requestKind == RequestKind.UPDATE) {
             update =
                     request.has(UPDATE)
                             ? parser.apply(UPDATE).update()
                             : LegacyParameters.update(request.path("AttributeUpdates"));
         }
-        Expression keys =
+        Expression keyExpression =
                 request.has(KEY_CONDITION) ? parser.apply(KEY_CONDITION).condition() : null;
         Expression condition =
-                request.has(use.condition)
-                        ? parser.apply(use.condition).condition()
-                        : LegacyParameters.condition(request, use.legacyCondition);
+                request.has(requestKind.conditionParameter)
+                        ? parser.apply(requestKind.conditionParameter).condition()
+                        : LegacyParameters.condition(request, requestKind.legacyConditionParameter);
         PathTree projection =
                 request.has(PROJECTION) ? parser.apply(PROJECTION).projection() : null;
         if (request.has("AttributesToGet")) {
@@ -134,7 +139,9 @@ public record Expressions(
                 update,
                 condition,
                 projection,
-                use == Use.QUERY ? keyConditions(request, keys) : Map.of());
+                requestKind == RequestKind.QUERY
+                        ? keyConditions(request, keyExpression)
+                        : Map.of());
     }
 
     private static Map<String, KeyCondition> keyConditions(
@@ -148,7 +155,7 @@ public record Expressions(
                         conditions.put(
                                 name, KeyCondition.of(LegacyParameters.comparison(name, term))));
         if (conditions.isEmpty() || (conditions.size() > 2 && !request.has("IndexName"))) {
-            throw KeyCondition.wrongCount();
+            throw KeyCondition.conditionCountError();
         }
         return conditions;
     }

@@ -22,11 +22,11 @@ public record KeyCondition(Operator operator, List<AttributeValue> values) {
     }
 
     /** The first value, once it has been checked against the key. */
-    public byte[] firstBytes() {
+    public byte[] firstValueBytes() {
         return ((Scalar) values.getFirst()).bytes();
     }
 
-    public static DynamoException wrongCount() {
+    public static DynamoException conditionCountError() {
         return validation("Conditions can be of length 1 or 2 only");
     }
 

@@ -11,7 +11,7 @@ final class Lexer {
     private int previousStart;
     private int start;
     private int end;
-    private int position;
+    private int tokenIndex;
 
     Lexer(String parameter, String text) {
         this.parameter = parameter;
@@ -30,8 +30,8 @@ final class Lexer {
     }
 
     /** The number of the current token. */
-    int position() {
-        return position;
+    int tokenIndex() {
+        return tokenIndex;
     }
 
     boolean isAtEnd() {
@@ -49,11 +49,11 @@ final class Lexer {
     }
 
     boolean accept(String token) {
-        boolean isThere = isAt(token);
-        if (isThere) {
+        boolean matches = isAt(token);
+        if (matches) {
             advance();
         }
-        return isThere;
+        return matches;
     }
 
     void expect(String token) {
@@ -66,15 +66,15 @@ final class Lexer {
         previousStart = start;
         start = skipSpaces(end);
         end = endOfToken(start);
-        position++;
+        tokenIndex++;
     }
 
     private int skipSpaces(int from) {
-        int at = from;
-        while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-            at++;
+        int offset = from;
+        while (offset < text.length() && " \t\r\n".indexOf(text.charAt(offset)) >= 0) {
+            offset++;
         }
-        return at;
+        return offset;
     }
 
     private int endOfToken(int from) {
@@ -87,12 +87,12 @@ final class Lexer {
             return from + 2;
         }
         int first = text.codePointAt(from);
-        int at = from + Character.charCount(first);
+        int offset = from + Character.charCount(first);
         boolean isWord = first == '#' || first == ':' || (first != '_' && isWordCharacter(first));
-        while (isWord && at < text.length() && isWordCharacter(text.charAt(at))) {
-            at++;
+        while (isWord && offset < text.length() && isWordCharacter(text.charAt(offset))) {
+            offset++;
         }
-        return at;
+        return offset;
     }
 
     DynamoException syntaxError() {

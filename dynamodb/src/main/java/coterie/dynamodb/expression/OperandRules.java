@@ -36,16 +36,16 @@ final class OperandRules {
         List<Expression> operands = call.operands();
         Expression first = operands.getFirst();
         if (operator.arity > 0 && operator.arity != operands.size()) {
-            return DynamoException.fill(
+            return DynamoException.formatMessage(
                     "Incorrect number of operands for operator or function; operator or"
                             + " function: {}, number of operands: {}",
                     operator,
                     operands.size());
         }
-        if (!operator.isOfUpdates()
+        if (!operator.isUpdateOnly()
                 && first instanceof DocumentPath
                 && operands.lastIndexOf(first) > 0) {
-            return DynamoException.fill(
+            return DynamoException.formatMessage(
                     "The first operand must be distinct from the remaining operands for this"
                             + " operator or function; operator: {}, first operand: {}",
                     operator,
@@ -95,7 +95,7 @@ final class OperandRules {
                 };
         return name == null
                 ? null
-                : DynamoException.fill(
+                : DynamoException.formatMessage(
                         "Incorrect operand type for operator or function; operator: {}, operand type: {}",
                         kind,
                         name);
@@ -112,7 +112,7 @@ final class OperandRules {
     }
 
     private static String wrongType(Operator operator, Object type) {
-        return DynamoException.fill(
+        return DynamoException.formatMessage(
                 "Incorrect operand type for operator or function; operator or function:"
                         + " {}, operand type: {}",
                 operator,
@@ -123,7 +123,7 @@ final class OperandRules {
         if (between.operands().get(1) instanceof Literal(Scalar low)
                 && between.operands().get(2) instanceof Literal(Scalar high)
                 && (low.type() != high.type() || low.compareTo(high) > 0)) {
-            return DynamoException.fill(
+            return DynamoException.formatMessage(
                     "The BETWEEN operator requires {}; lower bound operand: AttributeValue:"
                             + " {}, upper bound operand: AttributeValue: {}",
                     low.type() == high.type()
@@ -139,7 +139,7 @@ final class OperandRules {
         if (operand instanceof Literal(Scalar name) && name.type() == AttributeType.S) {
             return AttributeType.named(name.text()) != null
                     ? null
-                    : DynamoException.fill(
+                    : DynamoException.formatMessage(
                             "Invalid attribute type name found; type: {}, valid types:"
                                     + " {B,NULL,SS,BOOL,L,BS,N,NS,S,M}",
                             name.text());

@@ -48,7 +48,7 @@ public enum Operator {
         return null;
     }
 
-    boolean isOfUpdates() {
+    boolean isUpdateOnly() {
         return this == IF_NOT_EXISTS || this == LIST_APPEND || this == PLUS || this == MINUS;
     }
 

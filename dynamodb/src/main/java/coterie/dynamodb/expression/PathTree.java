@@ -29,7 +29,7 @@ public final class PathTree {
 
     /** Computes the new value at a path. Null represents a missing value. */
     interface Replacement {
-        @Nullable AttributeValue at(DocumentPath path, @Nullable AttributeValue old);
+        @Nullable AttributeValue newValueAt(DocumentPath path, @Nullable AttributeValue old);
     }
 
     /** A tree of paths that are known to be compatible. */
@@ -44,20 +44,20 @@ public final class PathTree {
         PathTree node = this;
         for (Step step : path.steps()) {
             if (node.children.isEmpty() && !node.paths.isEmpty()) {
-                return node.clash("overlap", path);
+                return node.incompatibilityMessage("overlap", path);
             }
             if (!node.children.isEmpty() && node.isList() != step.isIndex()) {
-                return node.clash("conflict", path);
+                return node.incompatibilityMessage("conflict", path);
             }
             node.paths.add(path);
             node = node.children.computeIfAbsent(step, _ -> new PathTree());
         }
         node.paths.add(path);
-        return node.paths.size() > 1 ? node.clash("overlap", path) : null;
+        return node.paths.size() > 1 ? node.incompatibilityMessage("overlap", path) : null;
     }
 
-    private String clash(String verb, DocumentPath other) {
-        return DynamoException.fill(
+    private String incompatibilityMessage(String verb, DocumentPath other) {
+        return DynamoException.formatMessage(
                 "Two document paths {} with each other; must remove or rewrite one of"
                         + " these paths; path one: {}, path two: {}",
                 verb,
@@ -75,10 +75,10 @@ public final class PathTree {
 
     /** The parts of the item that the paths select. */
     public Item project(Item item) {
-        SortedMap<String, AttributeValue> kept = new TreeMap<>();
+        SortedMap<String, AttributeValue> projected = new TreeMap<>();
         children.forEach((step, child) ->
-                kept.compute(step.name(), (name, _) -> child.projectValue(item.get(name))));
-        return Item.of(kept);
+                projected.compute(step.name(), (name, _) -> child.projectValue(item.get(name))));
+        return Item.of(projected);
     }
 
     private @Nullable AttributeValue projectValue(@Nullable AttributeValue value) {
@@ -86,17 +86,17 @@ public final class PathTree {
             return value;
         }
         if (!isList()) {
-            Item kept = value instanceof MapValue map ? project(map.item()) : Item.EMPTY;
-            return kept.isEmpty() ? null : new MapValue(kept);
+            Item projected = value instanceof MapValue map ? project(map.item()) : Item.EMPTY;
+            return projected.isEmpty() ? null : new MapValue(projected);
         }
-        List<AttributeValue> kept = new ArrayList<>();
+        List<AttributeValue> projected = new ArrayList<>();
         children.forEach((step, child) -> {
             AttributeValue element = child.projectValue(step.select(value));
             if (element != null) {
-                kept.add(element);
+                projected.add(element);
             }
         });
-        return kept.isEmpty() ? null : ListValue.of(kept);
+        return projected.isEmpty() ? null : ListValue.of(projected);
     }
 
     Item replace(Item item, Replacement replacement) {
@@ -110,7 +110,7 @@ public final class PathTree {
     private @Nullable AttributeValue replaceValue(
             @Nullable AttributeValue old, Replacement replacement) {
         if (children.isEmpty()) {
-            return replacement.at(paths.getFirst(), old);
+            return replacement.newValueAt(paths.getFirst(), old);
         }
         if (!isList() && old instanceof MapValue map) {
             return new MapValue(replace(map.item(), replacement));

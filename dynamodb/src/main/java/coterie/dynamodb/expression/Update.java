@@ -54,20 +54,20 @@ public record Update(Map<DocumentPath, Action> actions, PathTree targets, boolea
         Map<DocumentPath, AttributeValue> operands = new HashMap<>();
         long assignedBytes = 0;
         for (Map.Entry<DocumentPath, Action> action : actions.entrySet()) {
-            AttributeValue operand = evaluator.require(action.getValue().operand());
+            AttributeValue operand = evaluator.evaluateRequired(action.getValue().operand());
             operands.put(action.getKey(), operand);
             assignedBytes += action.getValue().kind() == Kind.SET ? operand.sizeBytes() : 0;
-            Evaluator.requireFits(assignedBytes);
+            Evaluator.checkItemSize(assignedBytes);
         }
         Item updated =
                 targets.replace(
                         evaluator.item(),
                         (path, value) ->
-                                change(
+                                applyAction(
                                         requireNonNull(actions.get(path)).kind(),
                                         value,
                                         requireNonNull(operands.get(path))));
-        Evaluator.requireFits(updated.sizeBytes());
+        Evaluator.checkItemSize(updated.sizeBytes());
         if (updated.depth() > AttributeValue.MAX_DEPTH) {
             throw validation("Nesting Levels have exceeded supported limits");
         }
@@ -82,13 +82,13 @@ public record Update(Map<DocumentPath, Action> actions, PathTree targets, boolea
     }
 
     /** The values that the update has written, for {@code UPDATED_NEW}. */
-    public Item written(Item updated) {
-        List<DocumentPath> kept = new ArrayList<>(actions.keySet());
-        kept.removeIf(path -> Action.REMOVAL.equals(actions.get(path)));
-        return PathTree.of(kept).project(updated);
+    public Item writtenValues(Item updated) {
+        List<DocumentPath> writtenPaths = new ArrayList<>(actions.keySet());
+        writtenPaths.removeIf(path -> Action.REMOVAL.equals(actions.get(path)));
+        return PathTree.of(writtenPaths).project(updated);
     }
 
-    private @Nullable AttributeValue change(
+    private @Nullable AttributeValue applyAction(
             Kind kind, @Nullable AttributeValue old, AttributeValue operand) {
         return switch (kind) {
             case SET -> operand;

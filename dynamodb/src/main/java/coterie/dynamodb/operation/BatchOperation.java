@@ -38,23 +38,23 @@ final class BatchOperation {
 
     private final Invocation call;
     private final JsonNode requests;
-    private final Usage usage;
+    private final CapacityUsage usage;
     private final ObjectNode response = DynamoJson.object();
     private long responseBytes;
     private long responseHeapBytes;
-    private int skipped;
+    private int skippedCount;
 
     BatchOperation(Invocation call) {
         this.call = call;
         this.requests = call.request().get("RequestItems");
-        this.usage = new Usage(call.request());
+        this.usage = new CapacityUsage(call.request());
     }
 
     CompletableFuture<ObjectNode> get() {
         List<ReadAction> actions = new ArrayList<>();
         requests.forEachEntry((tableName, request) -> {
-            Expressions.checkCombination(request, Expressions.Use.GET);
-            Expressions expressions = Expressions.parse(request, Expressions.Use.GET);
+            Expressions.checkParameterCombination(request, Expressions.RequestKind.GET);
+            Expressions expressions = Expressions.parse(request, Expressions.RequestKind.GET);
             List<Item> keys = request.get("Keys").valueStream().map(Parameters::item).toList();
             requireDistinct(keys);
             keys.forEach(key -> actions.add(new ReadAction(tableName, key, expressions)));
@@ -64,11 +64,13 @@ final class BatchOperation {
             throw validation("Too many items requested for the BatchGetItem call");
         }
         response.putObject("UnprocessedKeys");
-        return call.tables(Role.READ, actions.stream().map(ReadAction::tableName))
+        return call.authorizeAndLoadTables(Role.READ, actions.stream().map(ReadAction::tableName))
                 .thenCompose(tables -> {
                     List<Key> keys =
                             actions.stream()
-                                    .map(action -> action.bind(tables.apply(action.tableName())))
+                                    .map(action ->
+                                            action.validatedStorageKey(
+                                                    tables.apply(action.tableName())))
                                     .toList();
                     return run(
                             keys,
@@ -83,16 +85,16 @@ final class BatchOperation {
     }
 
     private void addItem(ReadAction action, Item item) {
-        Item shown = action.expressions().project(item);
-        if (responseBytes + shown.sizeBytes() > MAX_RESPONSE_BYTES
+        Item projected = action.expressions().project(item);
+        if (responseBytes + projected.sizeBytes() > MAX_RESPONSE_BYTES
                 || responseHeapBytes > MAX_RESPONSE_HEAP_BYTES) {
             skipRead(action);
             return;
         }
-        call.scope().hold(shown.heapBytes());
-        responseBytes += shown.sizeBytes();
-        responseHeapBytes += shown.heapBytes();
-        usage.read(
+        call.scope().reserveMemory(projected.heapBytes());
+        responseBytes += projected.sizeBytes();
+        responseHeapBytes += projected.heapBytes();
+        usage.recordRead(
                 action.tableName(),
                 null,
                 item.sizeBytes(),
@@ -100,35 +102,36 @@ final class BatchOperation {
         if (!item.isEmpty()) {
             response.withObjectProperty("Responses")
                     .withArrayProperty(action.tableName())
-                    .addPOJO(shown);
+                    .addPOJO(projected);
         }
     }
 
     private void skipRead(ReadAction action) {
-        ObjectNode rest =
+        ObjectNode unprocessed =
                 response.withObjectProperty("UnprocessedKeys")
                         .withObjectProperty(action.tableName());
-        rest.withArrayProperty("Keys").addPOJO(action.key());
-        requests.path(action.tableName()).forEachEntry(rest::putIfAbsent);
+        unprocessed.withArrayProperty("Keys").addPOJO(action.key());
+        requests.path(action.tableName()).forEachEntry(unprocessed::putIfAbsent);
     }
 
     CompletableFuture<ObjectNode> write() {
         List<WriteAction> actions = new ArrayList<>();
-        List<JsonNode> sent = new ArrayList<>();
+        List<JsonNode> writeRequests = new ArrayList<>();
         requests.forEachEntry((tableName, writes) ->
                 writes.forEach(write -> {
                     actions.add(parseWrite(tableName, write));
-                    sent.add(write);
+                    writeRequests.add(write);
                 }));
         if (actions.size() > MAX_WRITES) {
             throw validation("Too many items requested for the BatchWriteItem call");
         }
         ObjectNode unprocessed = response.putObject("UnprocessedItems");
-        return call.tables(Role.WRITE, actions.stream().map(WriteAction::tableName))
+        return call.authorizeAndLoadTables(Role.WRITE, actions.stream().map(WriteAction::tableName))
                 .thenCompose(tables -> {
                     List<Mutation> mutations =
                             actions.stream()
-                                    .map(action -> bind(action, tables.apply(action.tableName())))
+                                    .map(action ->
+                                            toMutation(action, tables.apply(action.tableName())))
                                     .toList();
                     return run(
                             mutations.stream().map(Mutation::key).toList(),
@@ -137,7 +140,7 @@ final class BatchOperation {
                             i ->
                                     unprocessed
                                             .withArrayProperty(actions.get(i).tableName())
-                                            .add(sent.get(i)));
+                                            .add(writeRequests.get(i)));
                 });
     }
 
@@ -154,35 +157,36 @@ final class BatchOperation {
     }
 
     /** In a batch, the wrong key of a put has the same message as that of a delete. */
-    private Mutation bind(WriteAction action, Table table) {
-        table.keys().forEach(key -> key.check(action.attributes().get(key.name())));
-        return action.bind(table, usage);
+    private Mutation toMutation(WriteAction action, Table table) {
+        table.keyAttributes().forEach(key -> key.check(action.attributes().get(key.name())));
+        return action.toMutation(table, usage);
     }
 
     private CompletableFuture<Void> writeItem(WriteAction action, Mutation mutation) {
         return call.store()
                 .write(call.scope(), mutation)
                 .thenAccept(change ->
-                        usage.wrote(
+                        usage.recordWrite(
                                 action.tableName(), mutation.table(), action.attributes(), change));
     }
 
     private CompletableFuture<ObjectNode> run(
             List<Key> keys,
-            IntFunction<CompletableFuture<Void>> part,
-            Predicate<Throwable> maySkip,
-            Consumer<Integer> skip) {
+            IntFunction<CompletableFuture<Void>> runAction,
+            Predicate<Throwable> isSkippable,
+            Consumer<Integer> markUnprocessed) {
         requireDistinct(keys);
         return Futures.forEach(
                         IntStream.range(0, keys.size()).boxed().toList(),
                         i ->
-                                part.apply(i)
+                                runAction
+                                        .apply(i)
                                         .exceptionallyCompose(failure -> {
-                                            if (!maySkip.test(failure)
-                                                    || ++skipped == keys.size()) {
+                                            if (!isSkippable.test(failure)
+                                                    || ++skippedCount == keys.size()) {
                                                 return failedFuture(failure);
                                             }
-                                            skip.accept(i);
+                                            markUnprocessed.accept(i);
                                             return Futures.done();
                                         }))
                 .thenApply(_ -> usage.addTo(response));

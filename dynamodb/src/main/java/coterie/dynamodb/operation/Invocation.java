@@ -7,7 +7,7 @@ import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.store.Futures;
 import coterie.dynamodb.store.Scope;
 import coterie.dynamodb.store.Store;
-import coterie.dynamodb.table.EchoedOptions;
+import coterie.dynamodb.table.NoOpTableOptions;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
@@ -25,32 +25,32 @@ import java.util.stream.Stream;
  * One request in progress.
  *
  * @param request its parameters, whose form has been checked
- * @param isAllowed whether the caller has a role on a table
+ * @param hasRole whether the caller has a role on a table
  */
 public record Invocation(
         JsonNode request,
         Store store,
         Scope scope,
-        EchoedOptions options,
+        NoOpTableOptions noOpOptions,
         String host,
         String caller,
-        BiPredicate<Role, String> isAllowed,
-        Consumer<Runnable> auditStart) {
+        BiPredicate<Role, String> hasRole,
+        Consumer<Runnable> auditLogger) {
 
     /** Completes once the audit log has the authorized request, so that a crash cannot hide it. */
-    CompletableFuture<Void> audit() {
+    CompletableFuture<Void> writeAuditLog() {
         CompletableFuture<Void> logged = new CompletableFuture<>();
-        auditStart.accept(() -> store.loop().post(() -> logged.complete(null)));
+        auditLogger.accept(() -> store.loop().post(() -> logged.complete(null)));
         return logged;
     }
 
     /** Returns the table's name if the caller has the role on it. */
     String authorize(Role role, String nameOrArn) {
         String name = Parameters.tableName(nameOrArn);
-        if (!isAllowed.test(role, name)) {
+        if (!hasRole.test(role, name)) {
             throw new DynamoException(
                     ErrorType.ACCESS_DENIED,
-                    DynamoException.fill(
+                    DynamoException.formatMessage(
                             "User: {} is not authorized: the request needs the role {} on the table {}",
                             caller.isEmpty() ? "anonymous" : caller,
                             role,
@@ -64,13 +64,14 @@ public record Invocation(
         return request.path("TableName").asText();
     }
 
-    CompletableFuture<Table> table(Role role) {
+    CompletableFuture<Table> authorizeAndLoadTable(Role role) {
         return store.catalog()
                 .get(scope, authorize(role, tableName()), request.path("IndexName").textValue());
     }
 
     /** Loads several tables, and returns a lookup by these names. */
-    CompletableFuture<Function<String, Table>> tables(Role role, Stream<String> names) {
+    CompletableFuture<Function<String, Table>> authorizeAndLoadTables(
+            Role role, Stream<String> names) {
         List<String> distinct = names.distinct().toList();
         distinct.forEach(name -> authorize(role, name));
         Map<String, Table> tables = new HashMap<>();

@@ -14,11 +14,11 @@ final class ItemOperations {
      */
     static CompletableFuture<ObjectNode> get(Invocation call) {
         ReadAction action = ReadAction.parse(call.request());
-        return call.table(Role.READ)
-                .thenCompose(table -> call.scope().readItem(action.bind(table)))
+        return call.authorizeAndLoadTable(Role.READ)
+                .thenCompose(table -> call.scope().readItem(action.validatedStorageKey(table)))
                 .thenApply(stored -> {
-                    Usage usage = new Usage(call.request());
-                    usage.read(
+                    CapacityUsage usage = new CapacityUsage(call.request());
+                    usage.recordRead(
                             action.tableName(),
                             null,
                             stored.item().sizeBytes(),
@@ -29,13 +29,13 @@ final class ItemOperations {
 
     static CompletableFuture<ObjectNode> write(Invocation call, WriteAction.Kind kind) {
         WriteAction action = WriteAction.parse(kind, call.tableName(), call.request());
-        Usage usage = new Usage(call.request());
-        return call.table(Role.WRITE)
+        CapacityUsage usage = new CapacityUsage(call.request());
+        return call.authorizeAndLoadTable(Role.WRITE)
                 .thenCompose(table ->
                         call.store()
-                                .write(call.scope(), action.bind(table, usage))
+                                .write(call.scope(), action.toMutation(table, usage))
                                 .thenApply(change -> {
-                                    usage.wrote(
+                                    usage.recordWrite(
                                             action.tableName(), table, action.attributes(), change);
                                     return usage.addTo(action.response(change));
                                 }));

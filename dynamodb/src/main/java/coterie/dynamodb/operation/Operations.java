@@ -41,11 +41,11 @@ public final class Operations {
                     new Operation(
                             "Query",
                             Shapes.QUERY,
-                            call -> PageOperation.run(call, Expressions.Use.QUERY)),
+                            call -> PageOperation.run(call, Expressions.RequestKind.QUERY)),
                     new Operation(
                             "Scan",
                             Shapes.SCAN,
-                            call -> PageOperation.run(call, Expressions.Use.SCAN)),
+                            call -> PageOperation.run(call, Expressions.RequestKind.SCAN)),
                     new Operation(
                             "BatchGetItem",
                             Shapes.BATCH_GET_ITEM,
@@ -92,7 +92,7 @@ public final class Operations {
                             "DescribeLimits", Shapes.NONE, _ -> TableOperations.describeLimits()));
 
     public static final List<Operation> ALL =
-            Stream.concat(IMPLEMENTED.stream(), AbsentFeatures.operations()).toList();
+            Stream.concat(IMPLEMENTED.stream(), UnsupportedFeatureStubs.operations()).toList();
 
     private static final Map<String, Operation> BY_TARGET =
             ALL.stream()
@@ -109,7 +109,8 @@ public final class Operations {
         if (operation == null) {
             throw new DynamoException(
                     ErrorType.UNKNOWN_OPERATION,
-                    DynamoException.fill("Coterie does not support the operation {}", target));
+                    DynamoException.formatMessage(
+                            "Coterie does not support the operation {}", target));
         }
         return operation;
     }

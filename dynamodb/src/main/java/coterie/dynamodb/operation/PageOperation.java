@@ -29,32 +29,32 @@ final class PageOperation {
     private final Invocation call;
     private final JsonNode request;
     private final boolean isQuery;
-    private final @Nullable Item start;
+    private final @Nullable Item startKey;
     private final Expressions expressions;
     private final String select;
 
-    private PageOperation(Invocation call, Expressions.Use use) {
+    private PageOperation(Invocation call, Expressions.RequestKind requestKind) {
         this.call = call;
         this.request = call.request();
-        this.isQuery = use == Expressions.Use.QUERY;
-        Expressions.checkCombination(request, use);
+        this.isQuery = requestKind == Expressions.RequestKind.QUERY;
+        Expressions.checkParameterCombination(request, requestKind);
         try {
-            this.start =
+            this.startKey =
                     request.has("ExclusiveStartKey")
                             ? Parameters.item(request.get("ExclusiveStartKey"))
                             : null;
         } catch (DynamoException e) {
-            throw invalidStart(e);
+            throw invalidStartKey(e);
         }
         checkSegment(request);
-        this.expressions = Expressions.parse(request, use);
+        this.expressions = Expressions.parse(request, requestKind);
         this.select = request.path("Select").asText();
         checkSelect();
     }
 
-    static CompletableFuture<ObjectNode> run(Invocation call, Expressions.Use use) {
-        PageOperation operation = new PageOperation(call, use);
-        return call.table(Role.READ).thenCompose(operation::read);
+    static CompletableFuture<ObjectNode> run(Invocation call, Expressions.RequestKind requestKind) {
+        PageOperation operation = new PageOperation(call, requestKind);
+        return call.authorizeAndLoadTable(Role.READ).thenCompose(operation::read);
     }
 
     private static void checkSegment(JsonNode request) {
@@ -98,24 +98,24 @@ final class PageOperation {
     private CompletableFuture<ObjectNode> read(Table table) {
         Index index =
                 request.has("IndexName") ? index(table, request.get("IndexName").asText()) : null;
-        PageRequest wanted =
+        PageRequest pageRequest =
                 new PageRequest(
                         table,
                         index,
-                        start,
+                        startKey,
                         request.path("Limit").asInt(Integer.MAX_VALUE),
-                        index != null && !index.isGlobal() && exceedsProjection(index));
-        if (start != null) {
-            checkStart(wanted, start);
+                        index != null && !index.isGlobal() && needsUnprojectedAttributes(index));
+        if (startKey != null) {
+            checkStartKey(pageRequest, startKey);
         }
         QueryKeys keys =
-                isQuery ? QueryKeys.of(wanted, expressions, request.has("QueryFilter")) : null;
+                isQuery ? QueryKeys.of(pageRequest, expressions, request.has("QueryFilter")) : null;
         ItemRules.checkPaths(table, expressions.projectionPaths());
         ItemRules.checkPaths(table, expressions.conditionPaths());
         if (index != null && index.isGlobal()) {
             checkProjected(index);
         }
-        PageReader reader = call.store().reader(call.scope(), wanted);
+        PageReader reader = call.store().reader(call.scope(), pageRequest);
         CompletableFuture<PageReader.Page> page =
                 keys == null
                         ? reader.scan(
@@ -125,7 +125,7 @@ final class PageOperation {
                                 keys.partitionKey(),
                                 keys.sortKeys(),
                                 !request.path("ScanIndexForward").asBoolean(true));
-        return page.thenApply(found -> response(wanted, found));
+        return page.thenApply(result -> response(pageRequest, result));
     }
 
     private Index index(Table table, String name) {
@@ -142,8 +142,8 @@ final class PageOperation {
         return index;
     }
 
-    private boolean exceedsProjection(Index index) {
-        return index.projected() != null
+    private boolean needsUnprojectedAttributes(Index index) {
+        return index.projectedAttributes() != null
                 && (select.equals("ALL_ATTRIBUTES")
                         || !unprojected(index, expressions.projectionPaths()).isEmpty()
                         || !unprojected(index, expressions.conditionPaths()).isEmpty());
@@ -158,7 +158,7 @@ final class PageOperation {
     }
 
     private void checkProjected(Index index) {
-        if (index.projected() != null && select.equals("ALL_ATTRIBUTES")) {
+        if (index.projectedAttributes() != null && select.equals("ALL_ATTRIBUTES")) {
             throw invalidParameter(
                     "Select type ALL_ATTRIBUTES is not supported for global secondary index"
                             + " {} because its projection type is not ALL",
@@ -169,54 +169,62 @@ final class PageOperation {
             throw invalidParameter(
                     "Global secondary index {} does not project {}", index.name(), missing);
         }
-        List<String> filtered = unprojected(index, expressions.conditionPaths());
-        if (isQuery && !filtered.isEmpty()) {
+        List<String> unprojectedFilterAttributes = unprojected(index, expressions.conditionPaths());
+        if (isQuery && !unprojectedFilterAttributes.isEmpty()) {
             throw invalidParameter(
                     "Secondary index {} does not project one or more filter attributes: {}",
                     index.name(),
-                    filtered);
+                    unprojectedFilterAttributes);
         }
     }
 
-    private void checkStart(PageRequest wanted, Item key) {
-        Table table = wanted.table();
-        if (isQuery || wanted.index() != null) {
-            if (!key.attributes().keySet().equals(table.keyNamesWith(wanted.keys()))) {
+    private void checkStartKey(PageRequest pageRequest, Item key) {
+        Table table = pageRequest.table();
+        if (isQuery || pageRequest.index() != null) {
+            if (!key.attributes()
+                    .keySet()
+                    .equals(table.tableAndIndexKeyNames(pageRequest.keyAttributes()))) {
                 throw validation(INVALID_START);
             }
-            wanted.keys().forEach(attribute -> attribute.check(key.get(attribute.name())));
+            pageRequest
+                    .keyAttributes()
+                    .forEach(attribute -> attribute.check(key.get(attribute.name())));
         }
         try {
             ItemRules.checkKey(
-                    table, wanted.index() == null ? key : key.only(table.keyNamesWith(List.of())));
+                    table,
+                    pageRequest.index() == null
+                            ? key
+                            : key.select(table.tableAndIndexKeyNames(List.of())));
         } catch (DynamoException e) {
-            throw invalidStart(e);
+            throw invalidStartKey(e);
         }
     }
 
-    private static DynamoException invalidStart(DynamoException reason) {
+    private static DynamoException invalidStartKey(DynamoException reason) {
         return validation("{}: {}", INVALID_START, reason.getMessage());
     }
 
-    private ObjectNode response(PageRequest wanted, PageReader.Page page) {
-        Index index = wanted.index();
+    private ObjectNode response(PageRequest pageRequest, PageReader.Page page) {
+        Index index = pageRequest.index();
         boolean isConsistent = request.path("ConsistentRead").asBoolean();
-        boolean showsDefault = expressions.projection() == null && !select.equals("ALL_ATTRIBUTES");
-        Usage usage = new Usage(request);
+        boolean usesDefaultProjection =
+                expressions.projection() == null && !select.equals("ALL_ATTRIBUTES");
+        CapacityUsage usage = new CapacityUsage(request);
         ArrayNode items = DynamoJson.array();
         long bytes = 0;
         for (Item item : page.items()) {
             Item projected = item;
-            if (index != null && wanted.fetchesItems()) {
+            if (index != null && pageRequest.needsFullItems()) {
                 projected = index.project(item);
-                usage.read(call.tableName(), null, item.sizeBytes(), isConsistent);
+                usage.recordRead(call.tableName(), null, item.sizeBytes(), isConsistent);
             }
             bytes += projected.sizeBytes();
             if (expressions.matches(item)) {
-                items.addPOJO(showsDefault ? projected : expressions.project(item));
+                items.addPOJO(usesDefaultProjection ? projected : expressions.project(item));
             }
         }
-        usage.read(call.tableName(), index, bytes, isConsistent);
+        usage.recordRead(call.tableName(), index, bytes, isConsistent);
         ObjectNode response =
                 DynamoJson.object()
                         .put("Count", items.size())
@@ -224,10 +232,15 @@ final class PageOperation {
         if (!select.equals("COUNT")) {
             response.set("Items", items);
         }
-        if (page.mayContinue()) {
+        if (page.mayHaveMore()) {
             response.putPOJO(
                     "LastEvaluatedKey",
-                    page.items().getLast().only(wanted.table().keyNamesWith(wanted.keys())));
+                    page.items()
+                            .getLast()
+                            .select(
+                                    pageRequest
+                                            .table()
+                                            .tableAndIndexKeyNames(pageRequest.keyAttributes())));
         }
         return usage.addTo(response);
     }

@@ -7,7 +7,7 @@ import coterie.dynamodb.expression.Expressions;
 import coterie.dynamodb.expression.KeyCondition;
 import coterie.dynamodb.expression.Operator;
 import coterie.dynamodb.store.PageRequest;
-import coterie.dynamodb.store.SortRange;
+import coterie.dynamodb.store.SortKeyRange;
 import coterie.dynamodb.table.KeyAttribute;
 import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.value.DynamoException;
@@ -19,12 +19,12 @@ import java.util.Map;
 
 /** The keys that a query selects. */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-record QueryKeys(byte[] partitionKey, SortRange sortKeys) {
+record QueryKeys(byte[] partitionKey, SortKeyRange sortKeys) {
     /** Checks the key conditions, the start key and the filter against the schema. */
-    static QueryKeys of(PageRequest wanted, Expressions expressions, boolean hasLegacyFilter) {
-        List<KeyAttribute> keys = wanted.keys();
+    static QueryKeys of(PageRequest request, Expressions expressions, boolean hasLegacyFilter) {
+        List<KeyAttribute> keys = request.keyAttributes();
         QueryKeys selected = select(keys, expressions.keyConditions());
-        Item start = wanted.start();
+        Item start = request.exclusiveStartKey();
         if (start != null && !selected.sortKeys.contains(StorageKeys.sortKey(keys, start))) {
             throw validation("The provided starting key does not match the range key predicate");
         }
@@ -49,18 +49,18 @@ record QueryKeys(byte[] partitionKey, SortRange sortKeys) {
     private static QueryKeys select(List<KeyAttribute> keys, Map<String, KeyCondition> conditions) {
         if (conditions.size() > keys.size()) {
             throw conditions.size() > 2 && keys.size() <= 2
-                    ? KeyCondition.wrongCount()
+                    ? KeyCondition.conditionCountError()
                     : unsupported();
         }
         List<byte[]> partitionKey =
                 keys.stream()
                         .filter(KeyAttribute::isPartitionKey)
-                        .map(key -> checked(key, conditions).firstBytes())
+                        .map(key -> validatedCondition(key, conditions).firstValueBytes())
                         .toList();
-        List<KeyCondition> onSort = new ArrayList<>();
+        List<KeyCondition> sortConditions = new ArrayList<>();
         for (int i = partitionKey.size(); i < conditions.size(); i++) {
-            onSort.add(checked(keys.get(i), conditions));
-            if (i < conditions.size() - 1 && onSort.getLast().operator() != Operator.EQ) {
+            sortConditions.add(validatedCondition(keys.get(i), conditions));
+            if (i < conditions.size() - 1 && sortConditions.getLast().operator() != Operator.EQ) {
                 throw validation(
                         "Query key condition not supported: {} needs an equality condition,"
                                 + " because a later key attribute has a condition",
@@ -69,10 +69,11 @@ record QueryKeys(byte[] partitionKey, SortRange sortKeys) {
         }
         return new QueryKeys(
                 StorageKeys.join(partitionKey),
-                SortRange.of(onSort, keys.size() - partitionKey.size()));
+                SortKeyRange.of(sortConditions, keys.size() - partitionKey.size()));
     }
 
-    private static KeyCondition checked(KeyAttribute key, Map<String, KeyCondition> conditions) {
+    private static KeyCondition validatedCondition(
+            KeyAttribute key, Map<String, KeyCondition> conditions) {
         KeyCondition condition = conditions.get(key.name());
         if (condition == null) {
             throw validation("Query condition missed key schema element: {}", key.name());

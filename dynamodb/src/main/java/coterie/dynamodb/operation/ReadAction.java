@@ -13,15 +13,15 @@ import coterie.ring.Key;
 /** The read of one item, alone or in a batch or transaction. */
 record ReadAction(String tableName, Item key, Expressions expressions) {
     static ReadAction parse(JsonNode request) {
-        Expressions.checkCombination(request, Expressions.Use.GET);
+        Expressions.checkParameterCombination(request, Expressions.RequestKind.GET);
         return new ReadAction(
                 request.path("TableName").asText(),
                 Parameters.item(request.get("Key")),
-                Expressions.parse(request, Expressions.Use.GET));
+                Expressions.parse(request, Expressions.RequestKind.GET));
     }
 
     /** Checks the action against its table, and returns the key to read. */
-    Key bind(Table table) {
+    Key validatedStorageKey(Table table) {
         ItemRules.checkKey(table, key);
         ItemRules.checkPaths(table, expressions.projectionPaths());
         return table.storageKey(key);

@@ -21,19 +21,19 @@ import java.util.function.UnaryOperator;
 
 /** The operations on tables and their settings. They bypass the cache of descriptions. */
 final class TableOperations {
-    private static final int MAX_LISTED = 100;
+    private static final int MAX_LISTED_TABLES = 100;
 
     private TableOperations() {}
 
     static CompletableFuture<ObjectNode> create(Invocation call) {
         Environment environment = call.store().loop().environment();
-        Table plain =
+        Table baseTable =
                 TableChanges.create(
                         call.authorize(Role.ADMIN, call.tableName()),
                         call.request(),
                         environment.wallMillis(),
                         environment.random());
-        Table table = call.options().setEncryption(plain, call.request());
+        Table table = call.noOpOptions().setEncryption(baseTable, call.request());
         return call.store()
                 .catalog()
                 .create(call.scope(), table)
@@ -41,17 +41,17 @@ final class TableOperations {
     }
 
     static CompletableFuture<ObjectNode> describe(Invocation call) {
-        return read(call, call.tableName())
-                .thenCompose(table -> withCounts(call, table))
+        return readTable(call, call.tableName())
+                .thenCompose(table -> withItemCounts(call, table))
                 .thenApply(table -> response("Table", description(call, table)));
     }
 
-    private static CompletableFuture<Table> withCounts(Invocation call, Table table) {
+    private static CompletableFuture<Table> withItemCounts(Invocation call, Table table) {
         return call.store()
-                .counter()
+                .itemCounter()
                 .refresh(call.scope(), table)
-                .thenCompose(
-                        isCounted -> isCounted ? read(call, table.name()) : completedFuture(table));
+                .thenCompose(isCounted ->
+                        isCounted ? readTable(call, table.name()) : completedFuture(table));
     }
 
     static CompletableFuture<ObjectNode> update(Invocation call) {
@@ -60,27 +60,28 @@ final class TableOperations {
         UnaryOperator<Table> edit =
                 table ->
                         TableChanges.update(
-                                call.options().setEncryption(table, call.request()),
+                                call.noOpOptions().setEncryption(table, call.request()),
                                 call.request(),
                                 environment.wallMillis(),
                                 environment.random());
-        return change(call, call.tableName(), edit)
+        return changeTable(call, call.tableName(), edit)
                 .thenApply(changed -> {
-                    JsonNode shown = TableChanges.describe(changed.before(), changed.after());
+                    JsonNode description = TableChanges.describe(changed.before(), changed.after());
                     return response(
-                            "TableDescription", call.options().describe(changed.after(), shown));
+                            "TableDescription",
+                            call.noOpOptions().describe(changed.after(), description));
                 });
     }
 
     static CompletableFuture<ObjectNode> delete(Invocation call) {
         String name = call.authorize(Role.ADMIN, call.tableName());
-        return call.audit()
+        return call.writeAuditLog()
                 .thenCompose(_ -> call.store().catalog().delete(call.scope(), name))
                 .thenApply(table -> response("TableDescription", description(call, table)));
     }
 
     static CompletableFuture<ObjectNode> list(Invocation call) {
-        int limit = call.request().path("Limit").asInt(MAX_LISTED);
+        int limit = call.request().path("Limit").asInt(MAX_LISTED_TABLES);
         String after = call.request().path("ExclusiveStartTableName").textValue();
         return call.store()
                 .catalog()
@@ -88,7 +89,7 @@ final class TableOperations {
                         call.scope(),
                         after == null ? null : Parameters.tableName(after),
                         limit + 1,
-                        name -> call.isAllowed().test(Role.READ, name))
+                        name -> call.hasRole().test(Role.READ, name))
                 .thenApply(names -> {
                     ObjectNode response = DynamoJson.object();
                     names.stream().limit(limit).forEach(response.putArray("TableNames")::add);
@@ -99,20 +100,20 @@ final class TableOperations {
     }
 
     static CompletableFuture<ObjectNode> updateTimeToLive(Invocation call) {
-        JsonNode wanted = call.request().get("TimeToLiveSpecification");
-        return change(
+        JsonNode specification = call.request().get("TimeToLiveSpecification");
+        return changeTable(
                         call,
                         call.tableName(),
                         table ->
                                 TableChanges.setTimeToLive(
                                         table,
-                                        wanted.path("AttributeName").asText(),
-                                        wanted.path("Enabled").asBoolean()))
-                .thenApply(_ -> response("TimeToLiveSpecification", wanted));
+                                        specification.path("AttributeName").asText(),
+                                        specification.path("Enabled").asBoolean()))
+                .thenApply(_ -> response("TimeToLiveSpecification", specification));
     }
 
     static CompletableFuture<ObjectNode> describeTimeToLive(Invocation call) {
-        return read(call, call.tableName())
+        return readTable(call, call.tableName())
                 .thenApply(table -> {
                     String attribute = table.timeToLiveAttribute();
                     ObjectNode status =
@@ -131,7 +132,7 @@ final class TableOperations {
         if (tags.isEmpty()) {
             throw validation("Atleast one Tag needs to be provided as Input.");
         }
-        return change(call, arn(call), table -> TableChanges.tag(table, tags))
+        return changeTable(call, arn(call), table -> TableChanges.tag(table, tags))
                 .thenApply(_ -> DynamoJson.object());
     }
 
@@ -140,12 +141,12 @@ final class TableOperations {
         if (keys.isEmpty()) {
             throw validation("Atleast one Tag Key needs to be provided as Input.");
         }
-        return change(call, arn(call), table -> TableChanges.untag(table, keys))
+        return changeTable(call, arn(call), table -> TableChanges.untag(table, keys))
                 .thenApply(_ -> DynamoJson.object());
     }
 
     static CompletableFuture<ObjectNode> listTags(Invocation call) {
-        return read(call, arn(call))
+        return readTable(call, arn(call))
                 .thenApply(table -> {
                     ArrayNode tags = DynamoJson.array();
                     table.tags()
@@ -156,19 +157,20 @@ final class TableOperations {
     }
 
     static CompletableFuture<ObjectNode> describeContinuousBackups(Invocation call) {
-        return backups(call, read(call, call.tableName()));
+        return backupsResponse(call, readTable(call, call.tableName()));
     }
 
     static CompletableFuture<ObjectNode> updateContinuousBackups(Invocation call) {
-        UnaryOperator<Table> edit = table -> call.options().setRecovery(table, call.request());
-        return backups(
-                call, change(call, call.tableName(), edit).thenApply(Catalog.Changed::after));
+        UnaryOperator<Table> edit = table -> call.noOpOptions().setRecovery(table, call.request());
+        return backupsResponse(
+                call,
+                changeTable(call, call.tableName(), edit).thenApply(Catalog.TableChange::after));
     }
 
     /** The operations on backups have their own error for a missing table. */
-    private static CompletableFuture<ObjectNode> backups(
+    private static CompletableFuture<ObjectNode> backupsResponse(
             Invocation call, CompletableFuture<Table> table) {
-        return table.thenApply(call.options()::describeBackups)
+        return table.thenApply(call.noOpOptions()::describeBackups)
                 .thenApply(backups -> response("ContinuousBackupsDescription", backups))
                 .exceptionally(failure -> {
                     DynamoException error = Futures.asError(failure);
@@ -202,7 +204,7 @@ final class TableOperations {
     }
 
     private static JsonNode description(Invocation call, Table table) {
-        return call.options().describe(table, table.description());
+        return call.noOpOptions().describe(table, table.description());
     }
 
     static String arn(Invocation call) {
@@ -213,7 +215,7 @@ final class TableOperations {
         return arn;
     }
 
-    static CompletableFuture<Table> read(Invocation call, String nameOrArn) {
+    static CompletableFuture<Table> readTable(Invocation call, String nameOrArn) {
         String name = call.authorize(Role.READ, nameOrArn);
         return call.store()
                 .catalog()
@@ -221,7 +223,7 @@ final class TableOperations {
                 .thenApply(table -> table.orElseThrow(() -> Catalog.notFound(name)));
     }
 
-    private static CompletableFuture<Catalog.Changed> change(
+    private static CompletableFuture<Catalog.TableChange> changeTable(
             Invocation call, String nameOrArn, UnaryOperator<Table> edit) {
         String name = call.authorize(Role.ADMIN, nameOrArn);
         return call.store()

@@ -4,9 +4,9 @@ import static coterie.dynamodb.value.DynamoException.validation;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import coterie.dynamodb.store.Cancellation;
 import coterie.dynamodb.store.ItemTransaction;
 import coterie.dynamodb.store.Mutation;
+import coterie.dynamodb.store.TransactionCancellation;
 import coterie.dynamodb.table.ItemRules;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoJson;
@@ -26,20 +26,22 @@ final class TransactionOperations {
                         .valueStream()
                         .map(item -> ReadAction.parse(item.get("Get")))
                         .toList();
-        return call.tables(Role.READ, actions.stream().map(ReadAction::tableName))
+        return call.authorizeAndLoadTables(Role.READ, actions.stream().map(ReadAction::tableName))
                 .thenCompose(tables ->
                         ItemTransaction.read(
                                 call.scope(),
-                                bindAll(
+                                mapOrCancel(
                                         actions,
-                                        action -> action.bind(tables.apply(action.tableName())))))
+                                        action ->
+                                                action.validatedStorageKey(
+                                                        tables.apply(action.tableName())))))
                 .thenApply(items -> {
-                    Usage usage = new Usage(call.request());
+                    CapacityUsage usage = new CapacityUsage(call.request());
                     ObjectNode response = DynamoJson.object();
                     for (int i = 0; i < items.size(); i++) {
                         response.withArrayProperty("Responses")
                                 .add(actions.get(i).response(items.get(i)));
-                        usage.read(
+                        usage.recordRead(
                                 actions.get(i).tableName(), null, items.get(i).sizeBytes(), true);
                     }
                     return usage.addTo(response);
@@ -53,21 +55,23 @@ final class TransactionOperations {
                 .filter(action -> action.kind() != WriteAction.Kind.CHECK)
                 .forEach(action -> call.authorize(Role.WRITE, action.tableName()));
         String sentToken = call.request().path("ClientRequestToken").textValue();
-        ItemTransaction.Token token =
+        ItemTransaction.IdempotencyToken token =
                 sentToken == null
                         ? null
-                        : ItemTransaction.Token.of(
+                        : ItemTransaction.IdempotencyToken.of(
                                 call.caller(), sentToken, DynamoJson.canonicalBytes(items));
-        Usage usage = new Usage(call.request());
-        return call.tables(Role.READ, actions.stream().map(WriteAction::tableName))
+        CapacityUsage usage = new CapacityUsage(call.request());
+        return call.authorizeAndLoadTables(Role.READ, actions.stream().map(WriteAction::tableName))
                 .thenCompose(tables -> {
                     actions.forEach(action ->
-                            ItemRules.checkNotEmpty(
+                            ItemRules.checkKeysNotEmpty(
                                     tables.apply(action.tableName()), action.attributes()));
                     List<Mutation> mutations =
-                            bindAll(
+                            mapOrCancel(
                                     actions,
-                                    action -> action.bind(tables.apply(action.tableName()), usage));
+                                    action ->
+                                            action.toMutation(
+                                                    tables.apply(action.tableName()), usage));
                     return call.store()
                             .transact(call.scope(), mutations, token)
                             .thenApply(result -> response(actions, tables, result, usage));
@@ -78,14 +82,14 @@ final class TransactionOperations {
             List<WriteAction> actions,
             Function<String, Table> tables,
             ItemTransaction.Result result,
-            Usage usage) {
+            CapacityUsage usage) {
         for (int i = 0; i < actions.size(); i++) {
             String name = actions.get(i).tableName();
             Mutation.Result change = result.changes().get(i);
-            if (result.isRepeated()) {
-                usage.read(name, null, change.before().sizeBytes(), true);
+            if (result.isDuplicateRequest()) {
+                usage.recordRead(name, null, change.before().sizeBytes(), true);
             } else {
-                usage.wrote(name, tables.apply(name), actions.get(i).attributes(), change);
+                usage.recordWrite(name, tables.apply(name), actions.get(i).attributes(), change);
             }
         }
         return usage.addTo(DynamoJson.object());
@@ -107,7 +111,8 @@ final class TransactionOperations {
     }
 
     /** An action that does not fit its table's schema cancels the transaction. */
-    private static <A, B> List<B> bindAll(List<A> actions, Function<A, B> bind) {
-        return Cancellation.mapAll(actions.size(), i -> bind.apply(actions.get(i)));
+    private static <A, B> List<B> mapOrCancel(List<A> actions, Function<A, B> mapper) {
+        return TransactionCancellation.mapOrCancel(
+                actions.size(), i -> mapper.apply(actions.get(i)));
     }
 }

@@ -37,8 +37,11 @@ record WriteAction(
     }
 
     static WriteAction parse(Kind kind, String tableName, JsonNode request) {
-        Expressions.Use use = kind == Kind.UPDATE ? Expressions.Use.UPDATE : Expressions.Use.WRITE;
-        Expressions.checkCombination(request, use);
+        Expressions.RequestKind requestKind =
+                kind == Kind.UPDATE
+                        ? Expressions.RequestKind.UPDATE
+                        : Expressions.RequestKind.WRITE;
+        Expressions.checkParameterCombination(request, requestKind);
         Item attributes = Parameters.item(request.get(kind == Kind.PUT ? "Item" : "Key"));
         String returnValues = request.path("ReturnValues").asText("NONE");
         if (kind != Kind.UPDATE
@@ -53,7 +56,7 @@ record WriteAction(
                 kind,
                 tableName,
                 attributes,
-                Expressions.parse(request, use),
+                Expressions.parse(request, requestKind),
                 returnValues,
                 request.path("ReturnValuesOnConditionCheckFailure").asText().equals("ALL_OLD"));
     }
@@ -65,7 +68,7 @@ record WriteAction(
     }
 
     /** Checks the action against its table. */
-    Mutation bind(Table table, Usage usage) {
+    Mutation toMutation(Table table, CapacityUsage usage) {
         if (kind == Kind.PUT) {
             ItemRules.checkItem(table, attributes);
         } else {
@@ -74,14 +77,14 @@ record WriteAction(
         if (kind == Kind.UPDATE) {
             ItemRules.checkUpdate(table, update());
         }
-        Mutation.Kind access =
+        Mutation.Kind mutationKind =
                 dependsOnOldItem() || usage.wantsCapacity()
                         ? Mutation.Kind.READ_AND_WRITE
                         : Mutation.Kind.OVERWRITE;
         return new Mutation(
                 table,
                 table.storageKey(attributes),
-                kind == Kind.CHECK ? Mutation.Kind.CHECK : access,
+                kind == Kind.CHECK ? Mutation.Kind.CHECK : mutationKind,
                 old -> apply(table, old));
     }
 
@@ -102,7 +105,7 @@ record WriteAction(
             case CHECK -> old;
             case UPDATE -> {
                 Item updated = update().apply(old, attributes);
-                ItemRules.checkUpdated(table, old, updated);
+                ItemRules.checkUpdatedIndexKeys(table, old, updated);
                 yield updated;
             }
         };
@@ -114,7 +117,7 @@ record WriteAction(
                     case "ALL_OLD" -> change.before();
                     case "ALL_NEW" -> change.after();
                     case "UPDATED_OLD" -> update().targets().project(change.before());
-                    case "UPDATED_NEW" -> update().written(change.after());
+                    case "UPDATED_NEW" -> update().writtenValues(change.after());
                     default -> Item.EMPTY;
                 };
         return returned.isEmpty()

@@ -107,11 +107,11 @@ final class Constraints {
             return;
         }
         String content = value.isEmpty() ? "" : value.size() + " members";
-        String shown =
+        String displayValue =
                 value.isArray()
                         ? "[" + content + "]"
                         : value.isObject() ? "{" + content + "}" : value.asText();
-        String place =
+        String location =
                 path.stream()
                         .map(step ->
                                 step.endsWith(".member")
@@ -119,10 +119,10 @@ final class Constraints {
                                         : Character.toLowerCase(step.charAt(0)) + step.substring(1))
                         .collect(Collectors.joining("."));
         violations.add(
-                DynamoException.fill(
+                DynamoException.formatMessage(
                         "Value {} at '{}' failed to satisfy constraint: Member must {}",
-                        value.isNull() ? shown : "'" + shown + "'",
-                        place,
+                        value.isNull() ? displayValue : "'" + displayValue + "'",
+                        location,
                         constraint));
     }
 }

@@ -19,22 +19,22 @@ final class JsonTokens {
     private static final int MAX_VALUES = 1_700_000;
 
     private final JsonParser parser;
-    private int values;
+    private int valueCount;
 
     JsonTokens(JsonParser parser) {
         this.parser = parser;
     }
 
     /** Counts memory in units of one attribute value. */
-    void count(int units) {
-        values += units;
-        if (values > MAX_VALUES) {
+    void countValues(int units) {
+        valueCount += units;
+        if (valueCount > MAX_VALUES) {
             throw validation("The request has too many values; the limit is {}", MAX_VALUES);
         }
     }
 
     long heapBytes() {
-        return (long) values * Item.VALUE_HEAP_BYTES;
+        return (long) valueCount * Item.VALUE_HEAP_BYTES;
     }
 
     boolean isNull() {
@@ -58,7 +58,7 @@ final class JsonTokens {
             return null;
         }
         parser.nextToken();
-        return wellFormed(name);
+        return requireWellFormed(name);
     }
 
     boolean nextElement() throws IOException {
@@ -71,7 +71,7 @@ final class JsonTokens {
 
     String string() throws IOException {
         require(parser.currentToken() == JsonToken.VALUE_STRING, "String");
-        return wellFormed(parser.getText());
+        return requireWellFormed(parser.getText());
     }
 
     long integer() throws IOException {
@@ -114,7 +114,7 @@ final class JsonTokens {
      * UTF-8 cannot store half of a surrogate pair, and a replacement would change the client's
      * data.
      */
-    private static String wellFormed(String text) {
+    private static String requireWellFormed(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (Character.isSurrogate(text.charAt(i))
                     && Character.isBmpCodePoint(text.codePointAt(i++))) {

@@ -23,7 +23,7 @@ public final class RequestParser {
      * A parameter is counted as this many attribute values, because valid requests have few
      * parameters.
      */
-    private static final int PARAMETER_UNITS = 8;
+    private static final int VALUES_COUNTED_PER_PARAMETER = 8;
 
     private static final JsonFactory JSON =
             JsonFactory.builder()
@@ -37,7 +37,7 @@ public final class RequestParser {
      * Jackson keeps thousands of field names between parsers, so large bodies get a table of their
      * own.
      */
-    private static final int MAX_SHARED_NAMES_BODY_BYTES = 4 << 10;
+    private static final int MAX_BODY_BYTES_FOR_SHARED_FACTORY = 4 << 10;
 
     private final JsonTokens tokens;
 
@@ -49,7 +49,7 @@ public final class RequestParser {
     }
 
     public static Parsed parse(byte[] body, Shape.Struct shape) {
-        JsonFactory factory = body.length > MAX_SHARED_NAMES_BODY_BYTES ? JSON.copy() : JSON;
+        JsonFactory factory = body.length > MAX_BODY_BYTES_FOR_SHARED_FACTORY ? JSON.copy() : JSON;
         try (JsonParser parser = factory.createParser(body)) {
             parser.nextToken();
             JsonTokens tokens = new JsonTokens(parser);
@@ -67,7 +67,7 @@ public final class RequestParser {
     }
 
     private JsonNode read(Shape shape, String name) throws IOException {
-        tokens.count(PARAMETER_UNITS);
+        tokens.countValues(VALUES_COUNTED_PER_PARAMETER);
         if (tokens.isNull() && shape != Shape.Simple.ATTRIBUTE_VALUE) {
             return NullNode.instance;
         }

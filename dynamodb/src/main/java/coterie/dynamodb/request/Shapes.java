@@ -16,8 +16,8 @@ import java.util.Map;
 
 /** The supported parameters of each operation. Any other parameter is rejected by name. */
 public final class Shapes {
-    private static final int ANY = Integer.MAX_VALUE;
-    private static final Shape TEXT = new Text(0, ANY);
+    private static final int UNBOUNDED = Integer.MAX_VALUE;
+    private static final Shape TEXT = new Text(0, UNBOUNDED);
     private static final Shape ATTRIBUTE_NAME = new Text(0, 65_535);
     private static final Shape KEY_NAME = new Text(1, 255);
 
@@ -35,7 +35,7 @@ public final class Shapes {
     private static final Struct PROJECTION = NAMES.optional("ProjectionExpression", TEXT);
     private static final Struct READ =
             PROJECTION
-                    .optional("AttributesToGet", new ListOf(ATTRIBUTE_NAME, 1, ANY))
+                    .optional("AttributesToGet", new ListOf(ATTRIBUTE_NAME, 1, UNBOUNDED))
                     .optional("ConsistentRead", BOOLEAN);
     private static final Struct CONDITION =
             NAMES.and(VALUES)
@@ -51,15 +51,16 @@ public final class Shapes {
                     .optional("ComparisonOperator", OPERATOR)
                     .optional("Value", ATTRIBUTE_VALUE)
                     .optional("Exists", BOOLEAN);
-    private static final Struct CONJUNCTION = optional("ConditionalOperator", choice("OR AND"));
+    private static final Struct CONDITIONAL_OPERATOR =
+            optional("ConditionalOperator", choice("OR AND"));
     private static final Struct WRITE =
             CONDITION
-                    .and(CONJUNCTION)
+                    .and(CONDITIONAL_OPERATOR)
                     .optional("Expected", map(EXPECTATION))
                     .optional(
                             "ReturnValues", choice("ALL_NEW UPDATED_OLD ALL_OLD NONE UPDATED_NEW"))
                     .and(METRICS);
-    private static final Struct PAGE =
+    private static final Struct QUERY_OR_SCAN =
             optional(
                             "Select",
                             choice(
@@ -67,10 +68,10 @@ public final class Shapes {
                     .optional("IndexName", INDEX_NAME)
                     .and(CAPACITY)
                     .and(TABLE)
-                    .and(CONJUNCTION)
+                    .and(CONDITIONAL_OPERATOR)
                     .and(READ)
                     .and(VALUES)
-                    .optional("Limit", new Integral(1, ANY))
+                    .optional("Limit", new Integral(1, UNBOUNDED))
                     .optional("ExclusiveStartKey", ITEM)
                     .optional("FilterExpression", TEXT);
 
@@ -88,12 +89,14 @@ public final class Shapes {
                                     optional("Value", ATTRIBUTE_VALUE)
                                             .optional("Action", choice("ADD DELETE PUT"))));
     public static final Struct QUERY =
-            PAGE.optional("QueryFilter", map(COMPARISON))
+            QUERY_OR_SCAN
+                    .optional("QueryFilter", map(COMPARISON))
                     .optional("KeyConditions", map(COMPARISON))
                     .optional("KeyConditionExpression", TEXT)
                     .optional("ScanIndexForward", BOOLEAN);
     public static final Struct SCAN =
-            PAGE.optional("ScanFilter", map(COMPARISON))
+            QUERY_OR_SCAN
+                    .optional("ScanFilter", map(COMPARISON))
                     .optional("TotalSegments", new Integral(1, 1_000_000))
                     .optional("Segment", new Integral(0, 999_999));
 
@@ -101,7 +104,7 @@ public final class Shapes {
     private static final Struct BATCH_WRITE =
             optional("DeleteRequest", required("Key", ITEM))
                     .optional("PutRequest", required("Item", ITEM));
-    private static final Struct ACTION =
+    private static final Struct TRANSACT_WRITE_ACTION =
             optional("ConditionCheck", KEY.and(CONDITION).required("ConditionExpression", TEXT))
                     .optional("Put", TABLE.required("Item", ITEM).and(CONDITION))
                     .optional("Delete", KEY.and(CONDITION))
@@ -119,25 +122,25 @@ public final class Shapes {
                     "TransactItems", new ListOf(required("Get", KEY.and(PROJECTION)), 1, 100));
     public static final Struct TRANSACT_WRITE_ITEMS =
             CAPACITY.and(METRICS)
-                    .required("TransactItems", new ListOf(ACTION, 1, 100))
+                    .required("TransactItems", new ListOf(TRANSACT_WRITE_ACTION, 1, 100))
                     .optional("ClientRequestToken", new Text(1, 36));
 
-    private static final Shape UNITS = new Integral(1, Long.MAX_VALUE);
-    private static final Shape MAX_UNITS = new Integral(-1, Long.MAX_VALUE);
+    private static final Shape CAPACITY_UNITS = new Integral(1, Long.MAX_VALUE);
+    private static final Shape ON_DEMAND_LIMIT = new Integral(-1, Long.MAX_VALUE);
     private static final Struct THROUGHPUT =
             optional(
                             "ProvisionedThroughput",
-                            required("WriteCapacityUnits", UNITS)
-                                    .required("ReadCapacityUnits", UNITS))
+                            required("WriteCapacityUnits", CAPACITY_UNITS)
+                                    .required("ReadCapacityUnits", CAPACITY_UNITS))
                     .optional(
                             "OnDemandThroughput",
-                            optional("MaxReadRequestUnits", MAX_UNITS)
-                                    .optional("MaxWriteRequestUnits", MAX_UNITS))
+                            optional("MaxReadRequestUnits", ON_DEMAND_LIMIT)
+                                    .optional("MaxWriteRequestUnits", ON_DEMAND_LIMIT))
                     .optional(
                             "WarmThroughput",
-                            optional("ReadUnitsPerSecond", UNITS)
-                                    .optional("WriteUnitsPerSecond", UNITS));
-    private static final Shape DEFINITIONS =
+                            optional("ReadUnitsPerSecond", CAPACITY_UNITS)
+                                    .optional("WriteUnitsPerSecond", CAPACITY_UNITS));
+    private static final Shape ATTRIBUTE_DEFINITIONS =
             list(required("AttributeName", KEY_NAME).required("AttributeType", choice("B N S")));
     private static final Shape KEY_ELEMENT =
             required("AttributeName", KEY_NAME).required("KeyType", choice("HASH RANGE"));
@@ -169,14 +172,14 @@ public final class Shapes {
                                     .optional("KMSMasterKeyId", new Text(0, 2_048)));
 
     public static final Struct CREATE_TABLE =
-            required("AttributeDefinitions", DEFINITIONS)
+            required("AttributeDefinitions", ATTRIBUTE_DEFINITIONS)
                     .and(SETTINGS)
                     .required("KeySchema", KEY_SCHEMA)
                     .optional("LocalSecondaryIndexes", list(NEW_INDEX))
                     .optional("GlobalSecondaryIndexes", list(GLOBAL_INDEX))
                     .optional("Tags", TAGS);
     public static final Struct UPDATE_TABLE =
-            SETTINGS.optional("AttributeDefinitions", DEFINITIONS)
+            SETTINGS.optional("AttributeDefinitions", ATTRIBUTE_DEFINITIONS)
                     .optional(
                             "GlobalSecondaryIndexUpdates",
                             list(
@@ -200,7 +203,7 @@ public final class Shapes {
                             .optional("RecoveryPeriodInDays", new Integral(1, 35)));
 
     private static final Shape NUMBER = new Integral(0, Long.MAX_VALUE);
-    private static final Struct NEXT = optional("NextToken", TEXT);
+    private static final Struct NEXT_TOKEN = optional("NextToken", TEXT);
     public static final Struct TABLE_OR_INDEX = TABLE.optional("IndexName", INDEX_NAME);
     public static final Struct BACKUP = required("BackupArn", TEXT);
     public static final Struct EXPORT = required("ExportArn", TEXT);
@@ -214,11 +217,11 @@ public final class Shapes {
                     .optional("ExclusiveStartBackupArn", TEXT)
                     .optional("BackupType", choice("USER SYSTEM AWS_BACKUP ALL"));
     public static final Struct LIST_EXPORTS =
-            NEXT.optional("TableArn", TEXT).optional("MaxResults", NUMBER);
+            NEXT_TOKEN.optional("TableArn", TEXT).optional("MaxResults", NUMBER);
     public static final Struct LIST_IMPORTS =
-            NEXT.optional("TableArn", TEXT).optional("PageSize", NUMBER);
+            NEXT_TOKEN.optional("TableArn", TEXT).optional("PageSize", NUMBER);
     public static final Struct LIST_INSIGHTS =
-            NEXT.optional("TableName", TABLE_NAME).optional("MaxResults", NUMBER);
+            NEXT_TOKEN.optional("TableName", TABLE_NAME).optional("MaxResults", NUMBER);
     public static final Struct LIST_GLOBAL_TABLES =
             optional("ExclusiveStartGlobalTableName", TABLE_NAME)
                     .optional("Limit", NUMBER)
@@ -239,10 +242,10 @@ public final class Shapes {
     }
 
     private static Shape list(Shape element) {
-        return new ListOf(element, 0, ANY);
+        return new ListOf(element, 0, UNBOUNDED);
     }
 
     private static Shape map(Shape value) {
-        return new MapOf(TEXT, value, 0, ANY);
+        return new MapOf(TEXT, value, 0, UNBOUNDED);
     }
 }

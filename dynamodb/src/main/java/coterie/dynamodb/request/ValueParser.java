@@ -35,7 +35,7 @@ final class ValueParser {
 
     private final JsonTokens tokens;
     private @Nullable DynamoException error;
-    private int values;
+    private int valueCount;
 
     private ValueParser(JsonTokens tokens) {
         this.tokens = tokens;
@@ -56,10 +56,10 @@ final class ValueParser {
         SortedMap<String, AttributeValue> attributes = new TreeMap<>();
         for (String name = tokens.nextField(); name != null; name = tokens.nextField()) {
             if (name.isEmpty()) {
-                reject(invalidParameter("Empty attribute name"));
+                recordError(invalidParameter("Empty attribute name"));
             } else if (name.length() > MAX_NAME_BYTES / 3
                     && name.getBytes(UTF_8).length > MAX_NAME_BYTES) {
-                reject(
+                recordError(
                         invalidParameter(
                                 "Attribute name is too large, must be less than 65536 bytes"));
             }
@@ -72,7 +72,7 @@ final class ValueParser {
         if (depth > AttributeValue.MAX_DEPTH) {
             throw validation("Nesting Levels have exceeded supported limits");
         }
-        count();
+        countValue();
         AttributeValue value = Scalar.NULL;
         if (error != null) {
             tokens.skip();
@@ -86,13 +86,13 @@ final class ValueParser {
                 if (type == null || tokens.isNull()) {
                     tokens.skip();
                 } else {
-                    value = typed(type, depth);
+                    value = valueOfType(type, depth);
                     types++;
                 }
             }
         }
         if (types != 1) {
-            reject(
+            recordError(
                     validation(
                             "Supplied AttributeValue {}, must contain exactly one of the supported datatypes",
                             types == 0 ? "is empty" : "has more than one datatypes set"));
@@ -100,7 +100,7 @@ final class ValueParser {
         return value;
     }
 
-    private AttributeValue typed(AttributeType type, int depth) throws IOException {
+    private AttributeValue valueOfType(AttributeType type, int depth) throws IOException {
         return switch (type) {
             case S, N, B -> scalar(type);
             case SS, NS, BS -> set(type);
@@ -108,7 +108,7 @@ final class ValueParser {
             case BOOL -> tokens.bool() ? Scalar.TRUE : Scalar.FALSE;
             case NULL -> {
                 if (!tokens.bool()) {
-                    reject(
+                    recordError(
                             invalidParameter(
                                     "Null attribute value types must have the value of true"));
                 }
@@ -135,48 +135,49 @@ final class ValueParser {
                     ? Scalar.number(text)
                     : Scalar.string(text);
         } catch (DynamoException e) {
-            reject(e);
+            recordError(e);
             return Scalar.NULL;
         }
     }
 
     private SetValue set(AttributeType type) throws IOException {
         tokens.requireArray();
-        List<Scalar> listed = new ArrayList<>();
+        List<Scalar> parsedElements = new ArrayList<>();
         while (tokens.nextElement()) {
-            count();
-            listed.add(scalar(type.element()));
+            countValue();
+            parsedElements.add(scalar(type.elementType()));
         }
-        SortedSet<Scalar> elements = new TreeSet<>(listed);
-        if (listed.isEmpty()) {
-            reject(
+        SortedSet<Scalar> elements = new TreeSet<>(parsedElements);
+        if (parsedElements.isEmpty()) {
+            recordError(
                     type == AttributeType.BS
                             ? invalidParameter("Binary sets should not be empty")
                             : invalidParameter(
                                     "An {} set  may not be empty",
                                     type == AttributeType.SS ? "string" : "number"));
-        } else if (elements.size() < listed.size()) {
-            List<String> shown = listed.stream().limit(100).map(Scalar::text).toList();
-            reject(
+        } else if (elements.size() < parsedElements.size()) {
+            List<String> displayValues =
+                    parsedElements.stream().limit(100).map(Scalar::text).toList();
+            recordError(
                     type == AttributeType.NS
                             ? validation("Input collection contains duplicates")
                             : invalidParameter(
                                     "Input collection {}{} contains duplicates.",
-                                    shown,
+                                    displayValues,
                                     type == AttributeType.BS ? "of type BS" : ""));
         }
         return new SetValue(type, elements);
     }
 
     /** Stops building what cannot fit into an item. */
-    private void count() {
-        tokens.count(1);
-        if (++values > MAX_VALUES) {
+    private void countValue() {
+        tokens.countValues(1);
+        if (++valueCount > MAX_VALUES) {
             throw validation("Item size has exceeded the maximum allowed size");
         }
     }
 
-    private void reject(DynamoException found) {
-        error = error == null ? found : error;
+    private void recordError(DynamoException newError) {
+        error = error == null ? newError : error;
     }
 }

@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Catalog {
     /** Its keys are the names of the tables. */
-    public static final String BUCKET = Key.OWN_BUCKET + "tables@";
+    public static final String BUCKET = Key.INTERNAL_BUCKET_PREFIX + "tables@";
 
     private static final int MAX_CACHED = 1_000;
-    private static final int LISTING_PAGE = 128;
+    private static final int LISTING_PAGE_SIZE = 128;
 
     /** How long a description is used, counted from when its read was sent. */
     private static final long CACHE_NANOS = Loop.SECOND;
@@ -46,15 +46,15 @@ public final class Catalog {
      * A name stays taken until no cache has the old table, into which a node would otherwise
      * acknowledge writes.
      */
-    private static final long DELETING_NANOS = CACHE_NANOS + CACHE_NANOS / 5;
+    private static final long NAME_REUSE_DELAY_NANOS = CACHE_NANOS + CACHE_NANOS / 5;
 
     private final Loop loop;
-    private final LinkedHashMap<String, Cached> cache = new LinkedHashMap<>();
+    private final LinkedHashMap<String, CacheEntry> cache = new LinkedHashMap<>();
 
-    private record Cached(long sentNanos, CompletableFuture<Optional<Table>> table) {}
+    private record CacheEntry(long sentNanos, CompletableFuture<Optional<Table>> table) {}
 
     /** A description before and after a change. */
-    public record Changed(Table before, Table after) {}
+    public record TableChange(Table before, Table after) {}
 
     Catalog(Loop loop) {
         this.loop = loop;
@@ -66,8 +66,8 @@ public final class Catalog {
 
     /** Rejects a description that a member might not understand. */
     private Content encode(Table table) {
-        String feature = table.newFeature();
-        if (feature != null && !loop.cluster.supports(ClusterVersion.V0_4)) {
+        String feature = table.featureRequiringUpgrade();
+        if (feature != null && !loop.node.supports(ClusterVersion.V0_4)) {
             throw Scope.serverError(Failure.NotReady.untilUpgrade(feature));
         }
         return new Content("", table.encode());
@@ -82,7 +82,7 @@ public final class Catalog {
      * index if one is named.
      */
     public CompletableFuture<Table> get(Scope scope, String name, @Nullable String indexName) {
-        Cached cached = cache.get(name);
+        CacheEntry cached = cache.get(name);
         if (cached == null
                 || loop.nanos() - cached.sentNanos() >= CACHE_NANOS
                 || cached.table().isCompletedExceptionally()) {
@@ -112,15 +112,15 @@ public final class Catalog {
 
     /** The current description. */
     public CompletableFuture<Optional<Table>> read(Scope scope, String name) {
-        Cached reading =
-                new Cached(
+        CacheEntry cacheEntry =
+                new CacheEntry(
                         loop.nanos(),
                         scope.read(keyOf(name)).thenApply(found -> found.map(Catalog::decode)));
-        cache.putLast(name, reading);
+        cache.putLast(name, cacheEntry);
         if (cache.size() > MAX_CACHED) {
             cache.pollFirstEntry();
         }
-        return reading.table();
+        return cacheEntry.table();
     }
 
     public static DynamoException notFound(String name) {
@@ -132,7 +132,8 @@ public final class Catalog {
     /** Up to this many visible names, in order. */
     public CompletableFuture<List<String>> list(
             Scope scope, @Nullable String after, int limit, Predicate<String> isVisible) {
-        return scope.list(BUCKET, after == null ? null : after.getBytes(US_ASCII), LISTING_PAGE)
+        return scope.list(
+                        BUCKET, after == null ? null : after.getBytes(US_ASCII), LISTING_PAGE_SIZE)
                 .thenCompose(page -> {
                     List<String> names =
                             page.keys().stream()
@@ -167,7 +168,8 @@ public final class Catalog {
      * Replaces a description, in one transaction with the jobs that the change needs. A table that
      * is being deleted stays as it is.
      */
-    public CompletableFuture<Changed> change(Scope scope, String name, UnaryOperator<Table> edit) {
+    public CompletableFuture<TableChange> change(
+            Scope scope, String name, UnaryOperator<Table> edit) {
         return change(scope, name, edit, List.of(), 0);
     }
 
@@ -175,7 +177,7 @@ public final class Catalog {
      * Edits statistics without a transaction, whose lock could delay requests for items. Returns
      * false if the table is gone or does not meet the condition.
      */
-    CompletableFuture<Boolean> annotate(
+    CompletableFuture<Boolean> updateStatistics(
             Scope scope, Table table, Predicate<Table> condition, UnaryOperator<Table> edit) {
         Key key = keyOf(table.name());
         return scope.read(key)
@@ -194,37 +196,41 @@ public final class Catalog {
                             .thenCompose(isWritten ->
                                     isWritten
                                             ? completedFuture(true)
-                                            : annotate(scope, table, condition, edit));
+                                            : updateStatistics(scope, table, condition, edit));
                 });
     }
 
     /** Activates the indexes that a job has filled, unless the job has been replaced meanwhile. */
-    CompletableFuture<Changed> finish(Scope scope, Job job, Condition isCurrent) {
+    CompletableFuture<TableChange> finishBackfill(Scope scope, Job job, Condition jobUnchanged) {
         return change(
                 scope,
                 job.table(),
                 TableChanges::activateIndexes,
-                List.of(new Part(job.key(), isCurrent, Tombstone.TOMBSTONE)),
+                List.of(new Part(job.key(), jobUnchanged, Tombstone.TOMBSTONE)),
                 0);
     }
 
-    private CompletableFuture<Changed> change(
-            Scope scope, String name, UnaryOperator<Table> edit, List<Part> others, int failures) {
+    private CompletableFuture<TableChange> change(
+            Scope scope,
+            String name,
+            UnaryOperator<Table> edit,
+            List<Part> extraParts,
+            int failures) {
         return scope.read(keyOf(name))
                 .thenCompose(read -> {
                     Found found = read.orElseThrow(() -> notFound(name));
                     Table old = decode(found);
                     if (old.isDeleting()) {
-                        return completedFuture(new Changed(old, old));
+                        return completedFuture(new TableChange(old, old));
                     }
                     Table next = edit.apply(old);
-                    List<Part> parts = new ArrayList<>(others);
+                    List<Part> parts = new ArrayList<>(extraParts);
                     parts.add(
                             new Part(
                                     keyOf(name),
                                     new Condition.Unchanged(found.version()),
                                     encode(next)));
-                    Job.between(old, next)
+                    Job.requiredByChange(old, next)
                             .forEach(job ->
                                     parts.add(
                                             new Part(
@@ -235,14 +241,19 @@ public final class Catalog {
                             .thenCompose(conflict -> {
                                 cache.remove(name);
                                 if (conflict.isEmpty()) {
-                                    return completedFuture(new Changed(old, next));
+                                    return completedFuture(new TableChange(old, next));
                                 }
-                                if (scope.isLate() || !others.isEmpty()) {
-                                    throw Scope.contention();
+                                if (scope.isPastHalfTimeout() || !extraParts.isEmpty()) {
+                                    throw Scope.contentionError();
                                 }
                                 return scope.backOff(failures)
                                         .thenCompose(_ ->
-                                                change(scope, name, edit, others, failures + 1));
+                                                change(
+                                                        scope,
+                                                        name,
+                                                        edit,
+                                                        extraParts,
+                                                        failures + 1));
                             });
                 });
     }
@@ -253,15 +264,15 @@ public final class Catalog {
      */
     public CompletableFuture<Table> delete(Scope scope, String name) {
         return change(scope, name, TableChanges::delete)
-                .thenApply(Changed::after)
+                .thenApply(TableChange::after)
                 .thenCompose(table ->
-                        loop.delay(DELETING_NANOS)
-                                .thenCompose(_ -> freeName(scope, name, table.id()))
+                        loop.delay(NAME_REUSE_DELAY_NANOS)
+                                .thenCompose(_ -> releaseTableName(scope, name, table.id()))
                                 .handle((_, _) -> table));
     }
 
     /** Removes the description if it is that of the deleted table with this id. */
-    CompletableFuture<Boolean> freeName(Scope scope, String name, long id) {
+    CompletableFuture<Boolean> releaseTableName(Scope scope, String name, long id) {
         return scope.read(keyOf(name))
                 .thenCompose(read ->
                         read.filter(found -> decode(found).id() == id)

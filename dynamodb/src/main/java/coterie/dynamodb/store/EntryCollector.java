@@ -18,22 +18,22 @@ import java.util.concurrent.CompletableFuture;
  */
 final class EntryCollector {
     /** The limits are for a whole node. */
-    private static final int MAX_SUSPECTS = 10_000;
+    private static final int MAX_SUSPECTED_ORPHANS = 10_000;
 
-    private static final int MAX_DELAYED = 100_000;
+    private static final int MAX_DELAYED_REMOVALS = 100_000;
 
     /** Far longer than any writer that may be about to store the entry's item. */
-    private static final long SUSPECT_NANOS = 600 * Loop.SECOND;
+    private static final long ORPHAN_GRACE_NANOS = 600 * Loop.SECOND;
 
     private final Loop loop;
-    private final int loops;
-    private final Set<Key> suspects = new HashSet<>();
+    private final int loopCount;
+    private final Set<Key> suspectedOrphans = new HashSet<>();
     private CompletableFuture<Void> lastCheck = Futures.done();
-    private int delayed;
+    private int delayedRemovals;
 
-    EntryCollector(Loop loop, int loops) {
+    EntryCollector(Loop loop, int loopCount) {
         this.loop = loop;
-        this.loops = loops;
+        this.loopCount = loopCount;
     }
 
     /** Removes entries that no version of their item can need again. */
@@ -48,37 +48,38 @@ final class EntryCollector {
      * an entry and its replacement.
      */
     void removeAfterReads(List<Key> entries) {
-        if (!entries.isEmpty() && delayed < MAX_DELAYED / loops) {
-            delayed += entries.size();
+        if (!entries.isEmpty() && delayedRemovals < MAX_DELAYED_REMOVALS / loopCount) {
+            delayedRemovals += entries.size();
             Futures.detach(
                     loop.delay(Scope.TIMEOUT_NANOS + Loop.SECOND)
                             .thenRun(() -> {
-                                delayed -= entries.size();
+                                delayedRemovals -= entries.size();
                                 remove(entries);
                             }));
         }
     }
 
     /** Notes an entry that a read has found unneeded. Suspects are checked later, one at a time. */
-    void suspect(Key entry, Key item) {
-        if (suspects.size() < MAX_SUSPECTS / loops && suspects.add(entry)) {
+    void reportSuspectedOrphan(Key entry, Key item) {
+        if (suspectedOrphans.size() < MAX_SUSPECTED_ORPHANS / loopCount
+                && suspectedOrphans.add(entry)) {
             CompletableFuture<Void> due =
-                    CompletableFuture.allOf(lastCheck, loop.delay(SUSPECT_NANOS));
+                    CompletableFuture.allOf(lastCheck, loop.delay(ORPHAN_GRACE_NANOS));
             lastCheck =
-                    due.thenCompose(_ -> check(new Scope(loop), entry, item))
-                            .exceptionally(Futures::tolerate)
-                            .thenRun(() -> suspects.remove(entry));
+                    due.thenCompose(_ -> removeIfOrphaned(new Scope(loop), entry, item))
+                            .exceptionally(Futures::logIfUnexpected)
+                            .thenRun(() -> suspectedOrphans.remove(entry));
         }
     }
 
     /**
      * Unlike a read, the transaction's round on the item ends any write that only a minority holds.
      */
-    private static CompletableFuture<Void> check(Scope scope, Key entry, Key item) {
+    private static CompletableFuture<Void> removeIfOrphaned(Scope scope, Key entry, Key item) {
         CompletableFuture<Optional<Found>> existing = scope.read(entry);
         return existing.thenCompose(_ -> scope.readItem(item))
                 .thenCompose(stored -> {
-                    if (existing.join().isEmpty() || stored.needs(entry)) {
+                    if (existing.join().isEmpty() || stored.references(entry)) {
                         return Futures.done();
                     }
                     Part deletion = new Part(entry, Condition.Always.ALWAYS, Tombstone.TOMBSTONE);

@@ -51,10 +51,10 @@ public final class Futures {
 
     /** Lets background work run. Its failure is tolerated, but logged if it is a bug. */
     public static void detach(CompletableFuture<?> work) {
-        var _ = work.thenRun(() -> {}).exceptionally(Futures::tolerate);
+        var _ = work.thenRun(() -> {}).exceptionally(Futures::logIfUnexpected);
     }
 
-    static @Nullable Void tolerate(Throwable failure) {
+    static @Nullable Void logIfUnexpected(Throwable failure) {
         var _ = asError(failure);
         return null;
     }

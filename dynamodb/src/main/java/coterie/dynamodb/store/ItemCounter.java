@@ -30,18 +30,18 @@ public final class ItemCounter {
     private static final int ITEM_COST_BYTES = 512;
 
     /** How long a request waits, which is enough for a small table. */
-    private static final long WAIT_NANOS = 500 * Loop.MILLI;
+    private static final long MAX_REQUEST_WAIT_NANOS = 500 * Loop.MILLI;
 
     private static final long LEASE_MILLIS = 60_000;
 
     /** A result is kept this many times as long as it took, but at most as long as in DynamoDB. */
-    private static final int AGE_FACTOR = 50;
+    private static final int VALIDITY_TO_COUNT_TIME_RATIO = 50;
 
-    private static final long MAX_AGE_MILLIS = 6 * 3_600_000;
+    private static final long MAX_VALIDITY_MILLIS = 6 * 3_600_000;
 
     private final Loop loop;
     private final Catalog catalog;
-    private final Set<Long> running = new HashSet<>();
+    private final Set<Long> runningTableIds = new HashSet<>();
 
     /** The loop must be the first, which owns the budget. */
     ItemCounter(Loop loop) {
@@ -54,52 +54,53 @@ public final class ItemCounter {
      * worth reading again. Any loop may call it.
      */
     public CompletableFuture<Boolean> refresh(Scope scope, Table table) {
-        long dueInMillis = table.nextCountMillis() - scope.loop.environment().wallMillis();
+        long dueInMillis = table.nextItemCountAtMillis() - scope.loop.environment().wallMillis();
         // Tools poll during a backfill, which needs the budget more.
         if (table.isDeleting()
                 || !table.indexes().stream().allMatch(Index::isActive)
-                || scope.isLate()
-                || (dueInMillis > 0 && dueInMillis < 2 * MAX_AGE_MILLIS)) {
+                || scope.isPastHalfTimeout()
+                || (dueInMillis > 0 && dueInMillis < 2 * MAX_VALIDITY_MILLIS)) {
             return completedFuture(false);
         }
         CompletableFuture<Boolean> result = new CompletableFuture<>();
-        scope.loop.environment().after(WAIT_NANOS, () -> result.complete(false));
+        scope.loop.environment().schedule(MAX_REQUEST_WAIT_NANOS, () -> result.complete(false));
         loop.post(() ->
                 Futures.detach(count(table).thenAcceptAsync(result::complete, scope.loop::post)));
         return result;
     }
 
     private CompletableFuture<Boolean> count(Table table) {
-        if (running.size() == MAX_RUNNING || !running.add(table.id())) {
+        if (runningTableIds.size() == MAX_RUNNING || !runningTableIds.add(table.id())) {
             return completedFuture(false);
         }
-        Count count = new Count(table);
+        CountTask count = new CountTask(table);
         count.advance(0);
-        return count.isSaved.whenComplete((_, _) -> running.remove(table.id()));
+        return count.wasSaved.whenComplete((_, _) -> runningTableIds.remove(table.id()));
     }
 
-    private final class Count {
-        private final CompletableFuture<Boolean> isSaved = new CompletableFuture<>();
+    private final class CountTask {
+        private final CompletableFuture<Boolean> wasSaved = new CompletableFuture<>();
         private final Table table;
         private final ItemTotals totals;
         private final long startNanos = loop.nanos();
-        private long renewalNanos = startNanos + WAIT_NANOS;
-        private long leaseMillis;
-        private @Nullable KeyRange rest;
+        private long renewalNanos = startNanos + MAX_REQUEST_WAIT_NANOS;
+        private long leaseExpiryMillis;
+        private @Nullable KeyRange remainingRange;
 
-        Count(Table table) {
+        CountTask(Table table) {
             this.table = table;
             this.totals = new ItemTotals(table);
-            this.leaseMillis = table.nextCountMillis();
-            this.rest = RangePages.ofPartition(StorageKeys.bucket(table.id()), 0, null);
+            this.leaseExpiryMillis = table.nextItemCountAtMillis();
+            this.remainingRange =
+                    RangePages.partitionRange(StorageKeys.bucket(table.id()), 0, null);
         }
 
         /** Steps are not chained, so that a large table does not accumulate futures. */
         void advance(int failures) {
             if (failures == MAX_CONSECUTIVE_FAILURES) {
-                isSaved.complete(false);
+                wasSaved.complete(false);
             }
-            if (!isSaved.isDone()) {
+            if (!wasSaved.isDone()) {
                 Futures.detach(
                         step(new Scope(loop))
                                 .whenComplete((_, failure) -> {
@@ -107,7 +108,7 @@ public final class ItemCounter {
                                         advance(0);
                                     } else {
                                         loop.environment()
-                                                .after(Loop.SECOND, () -> advance(failures + 1));
+                                                .schedule(Loop.SECOND, () -> advance(failures + 1));
                                     }
                                 }));
             }
@@ -115,37 +116,45 @@ public final class ItemCounter {
 
         private CompletableFuture<Void> step(Scope scope) {
             long now = loop.environment().wallMillis();
-            if (rest == null) {
-                long age =
+            if (remainingRange == null) {
+                long validityMillis =
                         Math.min(
-                                MAX_AGE_MILLIS,
-                                AGE_FACTOR * (loop.nanos() - startNanos) / Loop.MILLI);
-                return catalog.annotate(
+                                MAX_VALIDITY_MILLIS,
+                                VALIDITY_TO_COUNT_TIME_RATIO
+                                        * (loop.nanos() - startNanos)
+                                        / Loop.MILLI);
+                return catalog.updateStatistics(
                                 scope,
                                 table,
                                 this::holdsLease,
-                                old -> totals.describe(old).withNextCount(now + age))
-                        .thenAccept(isSaved::complete);
+                                old ->
+                                        totals.applyTo(old)
+                                                .withNextItemCountAt(now + validityMillis))
+                        .thenAccept(wasSaved::complete);
             }
             return loop.nanos() - renewalNanos >= 0
                     ? renewLease(scope, now + LEASE_MILLIS)
                     : read(
-                            new RangePages(scope, rest, loop.cluster.partitioner().partitions()),
+                            new RangePages(
+                                    scope, remainingRange, loop.node.partitioner().partitions()),
                             loop.nanos());
         }
 
         private boolean holdsLease(Table current) {
-            return current.nextCountMillis() == leaseMillis;
+            return current.nextItemCountAtMillis() == leaseExpiryMillis;
         }
 
         private CompletableFuture<Void> renewLease(Scope scope, long untilMillis) {
-            return catalog.annotate(
-                            scope, table, this::holdsLease, old -> old.withNextCount(untilMillis))
+            return catalog.updateStatistics(
+                            scope,
+                            table,
+                            this::holdsLease,
+                            old -> old.withNextItemCountAt(untilMillis))
                     .thenAccept(isRenewed -> {
-                        leaseMillis = untilMillis;
+                        leaseExpiryMillis = untilMillis;
                         renewalNanos = loop.nanos() + LEASE_MILLIS / 3 * Loop.MILLI;
                         if (!isRenewed) {
-                            isSaved.complete(false);
+                            wasSaved.complete(false);
                         }
                     });
         }
@@ -156,14 +165,14 @@ public final class ItemCounter {
                     .thenCompose(entries -> {
                         long cost = 0;
                         for (RangeOutcome.Entry entry : entries) {
-                            totals.add(StoredItem.of(entry.strong()).item());
+                            totals.add(StoredItem.of(entry.strongValue()).item());
                             cost += ITEM_COST_BYTES + entry.sizeBytes();
                         }
-                        rest = pages.rest();
-                        return loop.delay(loop.cluster.backgroundBudget().spend(cost));
+                        remainingRange = pages.remainingRange();
+                        return loop.delay(loop.node.backgroundBudget().spend(cost));
                     })
                     .thenCompose(_ ->
-                            rest != null && loop.nanos() - sinceNanos < Loop.SECOND
+                            remainingRange != null && loop.nanos() - sinceNanos < Loop.SECOND
                                     ? read(pages, sinceNanos)
                                     : Futures.done());
         }

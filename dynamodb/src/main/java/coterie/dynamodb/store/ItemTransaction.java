@@ -35,46 +35,46 @@ import org.jspecify.annotations.Nullable;
  * conflict more often. Only a cancellation must rest on one.
  */
 public final class ItemTransaction {
-    private static final String TOKEN_BUCKET = Key.OWN_BUCKET + "requests@";
-    private static final long TOKEN_MILLIS = 600_000;
+    private static final String TOKEN_BUCKET = Key.INTERNAL_BUCKET_PREFIX + "requests@";
+    private static final long TOKEN_TTL_MILLIS = 600_000;
 
     private final Scope scope;
     private final EntryCollector collector;
     private final List<Mutation> mutations;
     private final List<Key> itemKeys;
-    private final @Nullable Token token;
+    private final @Nullable IdempotencyToken token;
     private final long requestBytes;
-    private @Nullable Key conflict;
-    private int conflicts;
+    private @Nullable Key conflictingKey;
+    private int conflictCount;
 
     /**
      * A {@code ClientRequestToken}, which is one more key of the transaction. It cannot be the
      * native id, because a repetition reads other versions.
      */
-    public record Token(Key key, Content digest) {
-        public static Token of(String caller, String token, byte[] request) {
+    public record IdempotencyToken(Key key, Content digest) {
+        public static IdempotencyToken of(String caller, String token, byte[] request) {
             byte[] key =
                     Base64.getUrlEncoder()
                             .encode(StorageKeys.sha256((caller + "\0" + token).getBytes(UTF_8)));
-            return new Token(
+            return new IdempotencyToken(
                     Key.of(TOKEN_BUCKET, key), new Content("", StorageKeys.sha256(request)));
         }
     }
 
     /** The result of each mutation. A repeated request has only read its items. */
-    public record Result(List<Mutation.Result> changes, boolean isRepeated) {}
+    public record Result(List<Mutation.Result> changes, boolean isDuplicateRequest) {}
 
     ItemTransaction(
             Scope scope,
             EntryCollector collector,
             List<Mutation> mutations,
-            @Nullable Token token) {
+            @Nullable IdempotencyToken token) {
         this.scope = scope;
         this.collector = collector;
         this.mutations = mutations;
         this.itemKeys = mutations.stream().map(Mutation::key).toList();
         this.token = token;
-        this.requestBytes = scope.heldBytes();
+        this.requestBytes = scope.reservedBytes();
     }
 
     /** Reads the items at one instant. */
@@ -84,7 +84,7 @@ public final class ItemTransaction {
                         decode(scope, keys, found).stream().map(StoredItem::item).toList());
     }
 
-    private static List<Key> allKeys(List<Key> items, @Nullable Token token) {
+    private static List<Key> allKeys(List<Key> items, @Nullable IdempotencyToken token) {
         if (new HashSet<>(items).size() < items.size()) {
             throw validation("Transaction request cannot include multiple operations on one item");
         }
@@ -96,12 +96,12 @@ public final class ItemTransaction {
     }
 
     private static CompletableFuture<Map<Key, Found>> snapshot(
-            Scope scope, List<Key> items, @Nullable Token token) {
+            Scope scope, List<Key> items, @Nullable IdempotencyToken token) {
         return scope.snapshot(allKeys(items, token))
                 .thenApply(outcome -> {
                     if (outcome instanceof Failure.Contended contended) {
                         // The holder may be an earlier attempt of this request.
-                        throw Cancellation.conflictAt(
+                        throw TransactionCancellation.conflictAt(
                                 items, token == null ? contended.key() : token.key());
                     }
                     if (Scope.successful(outcome) instanceof SnapshotOutcome.Taken taken) {
@@ -119,7 +119,8 @@ public final class ItemTransaction {
                                 scope.read(key)
                                         .thenAccept(read ->
                                                 read.ifPresent(value -> {
-                                                    scope.hold(value.content().sizeBytes());
+                                                    scope.reserveMemory(
+                                                            value.content().sizeBytes());
                                                     found.put(key, value);
                                                 })))
                 .thenApply(_ -> found);
@@ -132,13 +133,13 @@ public final class ItemTransaction {
             items.add(StoredItem.of(found.get(key)));
             bytes += items.getLast().item().sizeBytes();
             checkSize(bytes);
-            scope.hold(items.getLast().item().heapBytes());
+            scope.reserveMemory(items.getLast().item().heapBytes());
         }
         return items;
     }
 
     CompletableFuture<Result> run() {
-        return scope.awaitClock(
+        return scope.awaitClusterTimeIf(
                         token != null
                                 || mutations.stream()
                                         .anyMatch(mutation ->
@@ -147,14 +148,14 @@ public final class ItemTransaction {
     }
 
     private CompletableFuture<Result> attempt(boolean isSnapshot) {
-        scope.releaseTo(requestBytes);
+        scope.reduceReservationTo(requestBytes);
         return (isSnapshot ? snapshot(scope, itemKeys, token) : readEach())
-                .thenCompose(found -> decide(found, isSnapshot));
+                .thenCompose(found -> evaluateAndCommit(found, isSnapshot));
     }
 
-    private CompletableFuture<Result> decide(Map<Key, Found> found, boolean isSnapshot) {
+    private CompletableFuture<Result> evaluateAndCommit(Map<Key, Found> found, boolean isSnapshot) {
         List<StoredItem> stored = decode(scope, itemKeys, found);
-        if (isRepeated(found)) {
+        if (isDuplicateRequest(found)) {
             return completedFuture(
                     new Result(
                             stored.stream()
@@ -169,22 +170,22 @@ public final class ItemTransaction {
             return isSnapshot ? failedFuture(cancelled) : attempt(true);
         }
         // Only now is it known that the conflict was not with another attempt of this request.
-        if (conflict != null && scope.isLate()) {
-            throw Cancellation.conflictAt(itemKeys, conflict);
+        if (conflictingKey != null && scope.isPastHalfTimeout()) {
+            throw TransactionCancellation.conflictAt(itemKeys, conflictingKey);
         }
         return commit(stored, changes)
                 .thenCompose(isCommitted ->
                         isCommitted
                                 ? completedFuture(new Result(changes, false))
-                                : scope.backOff(conflicts++).thenCompose(_ -> attempt(false)));
+                                : scope.backOff(conflictCount++).thenCompose(_ -> attempt(false)));
     }
 
-    private boolean isRepeated(Map<Key, Found> found) {
-        Found earlier = token == null ? null : found.get(token.key());
-        if (token == null || earlier == null) {
+    private boolean isDuplicateRequest(Map<Key, Found> found) {
+        Found storedToken = token == null ? null : found.get(token.key());
+        if (token == null || storedToken == null) {
             return false;
         }
-        if (!Arrays.equals(earlier.content().bytes(), token.digest().bytes())) {
+        if (!Arrays.equals(storedToken.content().bytes(), token.digest().bytes())) {
             throw new DynamoException(
                     ErrorType.IDEMPOTENT_PARAMETER_MISMATCH,
                     "Specified idempotent token was used with different request parameters"
@@ -195,7 +196,7 @@ public final class ItemTransaction {
 
     private List<Mutation.Result> evaluate(List<StoredItem> stored) {
         List<Mutation.Result> changes =
-                Cancellation.mapAll(
+                TransactionCancellation.mapOrCancel(
                         mutations.size(),
                         i ->
                                 new Mutation.Result(
@@ -221,15 +222,15 @@ public final class ItemTransaction {
                                 mutation.key(),
                                 stored.get(i),
                                 changes.get(i).after()));
-                parts.add(plans.getLast().part());
+                parts.add(plans.getLast().toTransactionPart());
             }
         }
         if (token != null) {
             // The ten minutes count from the response.
             long expiry =
-                    scope.loop.cluster.clusterMillis()
+                    scope.loop.node.clusterMillis()
                             + scope.remainingNanos() / Loop.MILLI
-                            + TOKEN_MILLIS;
+                            + TOKEN_TTL_MILLIS;
             parts.add(
                     new Part(
                             token.key(),
@@ -242,9 +243,9 @@ public final class ItemTransaction {
                 collector,
                 () ->
                         scope.transact(parts)
-                                .thenApply(changed -> {
-                                    conflict = changed.orElse(null);
-                                    return changed.isEmpty();
+                                .thenApply(changedKey -> {
+                                    conflictingKey = changedKey.orElse(null);
+                                    return changedKey.isEmpty();
                                 }));
     }
 

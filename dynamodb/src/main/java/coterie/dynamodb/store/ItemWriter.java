@@ -71,7 +71,7 @@ final class ItemWriter {
         } else if (queue.size() < MAX_WAITING) {
             queue.add(waiter);
         } else {
-            waiter.result().completeExceptionally(Scope.contention());
+            waiter.result().completeExceptionally(Scope.contentionError());
         }
     }
 
@@ -80,22 +80,22 @@ final class ItemWriter {
      */
     private void runBatch(Key key, Deque<Waiter> queue) {
         long start = loop.nanos();
-        long remaining = Scope.TIMEOUT_NANOS;
+        long remainingNanos = Scope.TIMEOUT_NANOS;
         List<Waiter> batch = new ArrayList<>();
         while (!queue.isEmpty() && batch.size() < MAX_BATCH) {
             Waiter waiter = queue.remove();
             if (waiter.deadline() - start < MIN_REMAINING_NANOS) {
-                waiter.result().completeExceptionally(Scope.contention());
+                waiter.result().completeExceptionally(Scope.contentionError());
             } else {
                 batch.add(waiter);
-                remaining = Math.min(remaining, waiter.deadline() - start);
+                remainingNanos = Math.min(remainingNanos, waiter.deadline() - start);
             }
         }
         if (batch.isEmpty()) {
             queues.remove(key);
             return;
         }
-        Scope scope = new Scope(loop, start + remaining);
+        Scope scope = new Scope(loop, start + remainingNanos);
         Table table =
                 Collections.max(
                                 batch,
@@ -103,20 +103,22 @@ final class ItemWriter {
                                         waiter -> waiter.mutation().table().revision()))
                         .mutation()
                         .table();
-        boolean isBlind =
+        boolean isBlindWrite =
                 table.indexes().isEmpty()
                         && batch.stream()
                                 .allMatch(waiter ->
                                         waiter.mutation().kind() == Mutation.Kind.OVERWRITE);
         CompletableFuture<Boolean> attempt =
-                scope.awaitClock(table.timeToLiveAttribute() != null)
+                scope.awaitClusterTimeIf(table.timeToLiveAttribute() != null)
                         .thenCompose(_ ->
-                                isBlind ? completedFuture(StoredItem.UNREAD) : scope.readItem(key))
+                                isBlindWrite
+                                        ? completedFuture(StoredItem.UNREAD)
+                                        : scope.readItem(key))
                         .thenCompose(old -> apply(scope, table, old, batch));
         Futures.detach(
                 attempt.handle(
                                 (isDone, failure) -> {
-                                    scope.release();
+                                    scope.releaseMemory();
                                     if (failure != null) {
                                         batch.forEach(waiter ->
                                                 waiter.result().completeExceptionally(failure));
@@ -155,7 +157,7 @@ final class ItemWriter {
                 break;
             }
         }
-        scope.charge(old.item().heapBytes() + heapBytes);
+        scope.addReservedBytes(old.item().heapBytes() + heapBytes);
         CompletableFuture<Boolean> written =
                 isChanged
                         ? new WritePlan(loop, table, batch.getFirst().mutation().key(), old, item)

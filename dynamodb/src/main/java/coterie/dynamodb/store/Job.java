@@ -25,18 +25,19 @@ import java.util.Objects;
  *     the description
  * @param revision of the description that started it
  */
-record Job(long id, String table, boolean isDrop, long revision, KeyRange rest) {
+record Job(long id, String table, boolean isDrop, long revision, KeyRange remainingRange) {
     /** The prefix of all jobs' keys. */
-    static final Key ALL = Key.of(Key.OWN_BUCKET + "jobs@", "all/".getBytes(US_ASCII));
+    static final Key KEY_PREFIX =
+            Key.of(Key.INTERNAL_BUCKET_PREFIX + "jobs@", "all/".getBytes(US_ASCII));
 
     /**
      * The jobs that a change of a description needs. Each replaces an unfinished job with its id.
      */
-    static List<Job> between(Table old, Table next) {
+    static List<Job> requiredByChange(Table old, Table next) {
         List<Job> jobs = new ArrayList<>();
         for (Index index : old.indexes()) {
             if (next.isDeleting() || next.index(index.name()) == null) {
-                jobs.add(starting(index.id(), next, true));
+                jobs.add(create(index.id(), next, true));
             }
         }
         boolean hasNewIndex =
@@ -44,31 +45,32 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange rest) 
         if (next.isDeleting()
                 || hasNewIndex
                 || !Objects.equals(old.timeToLiveAttribute(), next.timeToLiveAttribute())) {
-            jobs.add(starting(next.id(), next, next.isDeleting()));
+            jobs.add(create(next.id(), next, next.isDeleting()));
         }
         return jobs;
     }
 
-    private static Job starting(long id, Table table, boolean isDrop) {
+    private static Job create(long id, Table table, boolean isDrop) {
         return new Job(
                 id,
                 table.name(),
                 isDrop,
                 table.revision(),
-                RangePages.ofPartition(StorageKeys.bucket(id), 0, null));
+                RangePages.partitionRange(StorageKeys.bucket(id), 0, null));
     }
 
     Key key() {
-        return Key.of(ALL.bucket(), ("all/" + HexFormat.of().toHexDigits(id)).getBytes(US_ASCII));
+        return Key.of(
+                KEY_PREFIX.bucket(), ("all/" + HexFormat.of().toHexDigits(id)).getBytes(US_ASCII));
     }
 
     /** Stays the same while it advances, and changes when it restarts. */
-    String identity() {
+    String runId() {
         return id + "/" + revision;
     }
 
-    Job at(KeyRange position) {
-        return new Job(id, table, isDrop, revision, position);
+    Job withRemainingRange(KeyRange range) {
+        return new Job(id, table, isDrop, revision, range);
     }
 
     Content encode() {
@@ -78,8 +80,8 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange rest) 
                         .put("Table", table)
                         .put("Drop", isDrop)
                         .put("Revision", revision)
-                        .put("Partition", rest.partition().value())
-                        .put("From", rest.from());
+                        .put("Partition", remainingRange.partition().value())
+                        .put("From", remainingRange.from());
         return new Content("", DynamoJson.bytes(json));
     }
 
@@ -95,7 +97,7 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange rest) 
                 json.path("Table").asText(),
                 json.path("Drop").asBoolean(),
                 json.path("Revision").asLong(),
-                RangePages.ofPartition(
+                RangePages.partitionRange(
                         StorageKeys.bucket(id), json.path("Partition").asInt(), from));
     }
 }

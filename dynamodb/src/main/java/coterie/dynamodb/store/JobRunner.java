@@ -30,7 +30,7 @@ public final class JobRunner {
      * Longer than a cached description and a request's timeout, so that no write still uses the old
      * description.
      */
-    private static final long SETTLE_NANOS = 10 * Loop.SECOND;
+    private static final long START_DELAY_NANOS = 10 * Loop.SECOND;
 
     /** After this long a job saves its position, and the next one runs. */
     private static final long SLICE_NANOS = Loop.SECOND;
@@ -40,7 +40,7 @@ public final class JobRunner {
     private final Store store;
     private final Loop loop;
     private Map<String, Long> firstSeenNanos = Map.of();
-    private boolean hasAdvanced;
+    private boolean hasMadeProgress;
 
     /** The store must be that of the first loop. */
     public JobRunner(Store store) {
@@ -53,84 +53,87 @@ public final class JobRunner {
     }
 
     private void schedule() {
-        if (hasAdvanced) {
+        if (hasMadeProgress) {
             loop.post(this::poll);
         } else {
-            loop.environment().onBeat(POLL_NANOS, this::poll);
+            loop.environment().scheduleAligned(POLL_NANOS, this::poll);
         }
     }
 
     private void poll() {
-        hasAdvanced = false;
-        if (!loop.cluster.supports(ClusterVersion.V0_3) || !loop.cluster.isFirstPrimary(Job.ALL)) {
+        hasMadeProgress = false;
+        if (!loop.node.supports(ClusterVersion.V0_3)
+                || !loop.node.isFirstReachablePrimary(Job.KEY_PREFIX)) {
             schedule();
             return;
         }
-        KeyRange all =
+        KeyRange jobKeys =
                 new KeyRange(
-                        Job.ALL.bucket(),
-                        loop.cluster.partitioner().of(Job.ALL),
-                        Job.ALL.bytes(),
+                        Job.KEY_PREFIX.bucket(),
+                        loop.node.partitioner().of(Job.KEY_PREFIX),
+                        Job.KEY_PREFIX.bytes(),
                         null,
                         null,
                         false);
         Futures.detach(
-                list(new RangePages(new Scope(loop), all, 0))
+                listJobs(new RangePages(new Scope(loop), jobKeys, 0))
                         .thenCompose(this::advanceAll)
                         .whenComplete((_, _) -> schedule()));
     }
 
     /** The first page that has jobs. Any others wait until these have ended. */
-    private static CompletableFuture<List<RangeOutcome.Entry>> list(RangePages pages) {
+    private static CompletableFuture<List<RangeOutcome.Entry>> listJobs(RangePages pages) {
         return pages.next(RangeRequest.MAX_LIMIT, PageReader.MAX_BYTES)
                 .thenCompose(jobs ->
-                        jobs.isEmpty() && pages.rest() != null
-                                ? list(pages)
+                        jobs.isEmpty() && pages.remainingRange() != null
+                                ? listJobs(pages)
                                 : completedFuture(jobs));
     }
 
     private CompletableFuture<Void> advanceAll(List<RangeOutcome.Entry> jobs) {
-        Map<String, Long> seen = new HashMap<>();
-        CompletableFuture<Void> turns = Futures.done();
+        Map<String, Long> updatedFirstSeenNanos = new HashMap<>();
+        CompletableFuture<Void> slices = Futures.done();
         for (RangeOutcome.Entry entry : jobs) {
-            Found found = requireNonNull(entry.strong());
+            Found found = requireNonNull(entry.strongValue());
             Job job = Job.decode(found.content());
-            long since = firstSeenNanos.getOrDefault(job.identity(), loop.nanos());
-            seen.put(job.identity(), since);
-            if (loop.nanos() - since >= SETTLE_NANOS) {
-                turns =
-                        turns.thenCompose(
+            long seenAtNanos = firstSeenNanos.getOrDefault(job.runId(), loop.nanos());
+            updatedFirstSeenNanos.put(job.runId(), seenAtNanos);
+            if (loop.nanos() - seenAtNanos >= START_DELAY_NANOS) {
+                slices =
+                        slices.thenCompose(
                                         _ -> advance(job, new Condition.Unchanged(found.version())))
-                                .thenRun(() -> hasAdvanced = true)
-                                .exceptionally(Futures::tolerate);
+                                .thenRun(() -> hasMadeProgress = true)
+                                .exceptionally(Futures::logIfUnexpected);
             }
         }
-        firstSeenNanos = seen;
-        return turns;
+        firstSeenNanos = updatedFirstSeenNanos;
+        return slices;
     }
 
-    private CompletableFuture<?> advance(Job job, Condition isCurrent) {
+    private CompletableFuture<?> advance(Job job, Condition jobUnchanged) {
         CompletableFuture<?> prepared =
                 job.isDrop()
-                        ? store.catalog().freeName(new Scope(loop), job.table(), job.id())
+                        ? store.catalog().releaseTableName(new Scope(loop), job.table(), job.id())
                         : Futures.done();
-        return prepared.thenCompose(_ -> walk(job, loop.nanos()))
-                .thenCompose(rest -> save(job, rest.orElse(null), isCurrent));
+        return prepared.thenCompose(_ -> runSlice(job, loop.nanos()))
+                .thenCompose(remainingJob -> save(job, remainingJob.orElse(null), jobUnchanged));
     }
 
-    private CompletableFuture<?> save(Job job, @Nullable Job rest, Condition isCurrent) {
+    private CompletableFuture<?> save(Job job, @Nullable Job remainingJob, Condition jobUnchanged) {
         Scope scope = new Scope(loop);
-        return rest == null && !job.isDrop()
-                ? store.catalog().finish(scope, job, isCurrent)
+        return remainingJob == null && !job.isDrop()
+                ? store.catalog().finishBackfill(scope, job, jobUnchanged)
                 : scope.write(
-                        job.key(), isCurrent, rest == null ? Tombstone.TOMBSTONE : rest.encode());
+                        job.key(),
+                        jobUnchanged,
+                        remainingJob == null ? Tombstone.TOMBSTONE : remainingJob.encode());
     }
 
     /** Processes pages until the slice ends, and returns what is left of the job. */
-    private CompletableFuture<Optional<Job>> walk(Job job, long startNanos) {
+    private CompletableFuture<Optional<Job>> runSlice(Job job, long startNanos) {
         Scope scope = new Scope(loop);
         RangePages pages =
-                new RangePages(scope, job.rest(), loop.cluster.partitioner().partitions());
+                new RangePages(scope, job.remainingRange(), loop.node.partitioner().partitions());
         return pages.next(PAGE_KEYS, PageReader.MAX_BYTES)
                 .thenCompose(entries ->
                         (job.isDrop()
@@ -138,44 +141,47 @@ public final class JobRunner {
                                                 entries.stream()
                                                         .map(RangeOutcome.Entry::key)
                                                         .toList())
-                                        : refit(scope, job, entries))
-                                .thenCompose(_ -> pay(entries)))
+                                        : backfill(scope, job, entries))
+                                .thenCompose(_ -> throttle(entries)))
                 .thenCompose(_ -> {
-                    Optional<Job> rest = Optional.ofNullable(pages.rest()).map(job::at);
-                    return rest.isPresent() && loop.nanos() - startNanos < SLICE_NANOS
-                            ? walk(rest.get(), startNanos)
-                            : completedFuture(rest);
+                    Optional<Job> remainingJob =
+                            Optional.ofNullable(pages.remainingRange())
+                                    .map(job::withRemainingRange);
+                    return remainingJob.isPresent() && loop.nanos() - startNanos < SLICE_NANOS
+                            ? runSlice(remainingJob.get(), startNanos)
+                            : completedFuture(remainingJob);
                 });
     }
 
-    private CompletableFuture<Void> pay(List<RangeOutcome.Entry> entries) {
+    private CompletableFuture<Void> throttle(List<RangeOutcome.Entry> entries) {
         long waitNanos = 0;
         for (RangeOutcome.Entry entry : entries) {
-            waitNanos = loop.cluster.backgroundBudget().spendOnWrite(entry.sizeBytes());
+            waitNanos = loop.node.backgroundBudget().spendOnWrite(entry.sizeBytes());
         }
         return loop.delay(waitNanos);
     }
 
-    private CompletableFuture<Void> refit(Scope scope, Job job, List<RangeOutcome.Entry> entries) {
+    private CompletableFuture<Void> backfill(
+            Scope scope, Job job, List<RangeOutcome.Entry> entries) {
         return store.catalog()
                 .get(scope, job.table(), null)
                 .thenCompose(table -> {
                     if (table.id() != job.id()) {
                         throw Catalog.notFound(job.table());
                     }
-                    return scope.awaitClock(table.timeToLiveAttribute() != null)
+                    return scope.awaitClusterTimeIf(table.timeToLiveAttribute() != null)
                             .thenCompose(_ ->
                                     Futures.forEach(
-                                            entries, entry -> refitItem(scope, table, entry)));
+                                            entries, entry -> backfillItem(scope, table, entry)));
                 });
     }
 
-    private CompletableFuture<?> refitItem(Scope scope, Table table, RangeOutcome.Entry entry) {
-        StoredItem stored = StoredItem.of(entry.strong());
-        boolean fits =
+    private CompletableFuture<?> backfillItem(Scope scope, Table table, RangeOutcome.Entry entry) {
+        StoredItem stored = StoredItem.of(entry.strongValue());
+        boolean isUpToDate =
                 new WritePlan(loop, table, entry.key(), stored, stored.item())
                         .keepsEntriesAndExpiry();
-        return fits
+        return isUpToDate
                 ? Futures.done()
                 : store.write(
                         scope,

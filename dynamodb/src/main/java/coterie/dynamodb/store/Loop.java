@@ -10,17 +10,17 @@ public final class Loop {
     static final long MILLI = 1_000_000;
     static final long SECOND = 1_000 * MILLI;
 
-    final Cluster cluster;
-    final long maxHeldBytes;
-    long heldBytes;
+    final NodeServices node;
+    final long maxReservedBytes;
+    long reservedBytes;
     private final Environment environment;
     private final Mailbox mailbox;
 
-    public Loop(Cluster cluster, Environment environment, Mailbox mailbox, int loops) {
-        this.cluster = cluster;
+    public Loop(NodeServices node, Environment environment, Mailbox mailbox, int loopCount) {
+        this.node = node;
         this.environment = environment;
         this.mailbox = mailbox;
-        this.maxHeldBytes = cluster.maxHeldBytes() / loops;
+        this.maxReservedBytes = node.maxRequestMemoryBytes() / loopCount;
     }
 
     public Environment environment() {
@@ -45,7 +45,7 @@ public final class Loop {
             return Futures.done();
         }
         CompletableFuture<Void> elapsed = new CompletableFuture<>();
-        environment.after(nanos, () -> elapsed.complete(null));
+        environment.schedule(nanos, () -> elapsed.complete(null));
         return elapsed;
     }
 }

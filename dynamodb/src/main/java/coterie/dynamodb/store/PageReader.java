@@ -35,23 +35,23 @@ public final class PageReader {
      * lack of time, and only with this many items: a megabyte of small index entries might never be
      * read in time.
      */
-    private static final int MIN_LATE_ITEMS = 1_000;
+    private static final int MIN_ITEMS_TO_END_EARLY = 1_000;
 
     private final Scope scope;
     private final EntryCollector collector;
     private final PageRequest request;
     private final List<Item> items = new ArrayList<>();
-    private @Nullable TruncatedGroup group;
-    private byte[] lastOffered = {};
+    private @Nullable TruncatedGroup truncatedGroup;
+    private byte[] lastOfferedPosition = {};
     private long bytes;
-    private int examined;
+    private int examinedEntries;
 
     /**
      * The items in order.
      *
-     * @param mayContinue whether it ended at a limit; as in DynamoDB, the next page may be empty
+     * @param mayHaveMore whether it ended at a limit; as in DynamoDB, the next page may be empty
      */
-    public record Page(List<Item> items, boolean mayContinue) {}
+    public record Page(List<Item> items, boolean mayHaveMore) {}
 
     PageReader(Scope scope, EntryCollector collector, PageRequest request) {
         this.scope = scope;
@@ -60,27 +60,28 @@ public final class PageReader {
     }
 
     /** Reads from one partition key. The start key must be within the range. */
-    public CompletableFuture<Page> query(byte[] partitionKey, SortRange range, boolean isReverse) {
-        group = new TruncatedGroup(request, range, isReverse);
+    public CompletableFuture<Page> query(
+            byte[] partitionKey, SortKeyRange range, boolean isReverse) {
+        truncatedGroup = new TruncatedGroup(request, range, isReverse);
         byte[] prefix = StorageKeys.prefix(partitionKey);
         byte[] from = range.from() == null ? null : StorageKeys.prefix(prefix, range.from());
         byte[] before = range.before() == null ? null : StorageKeys.prefix(prefix, range.before());
-        if (before != null && before.length == StorageKeys.TRUNCATED_BYTES) {
-            before = StorageKeys.above(before);
+        if (before != null && before.length == StorageKeys.TRUNCATED_PREFIX_BYTES) {
+            before = StorageKeys.prefixEnd(before);
         }
-        if (request.start() != null) {
-            byte[] position = request.position(request.start());
+        if (request.exclusiveStartKey() != null) {
+            byte[] position = request.position(request.exclusiveStartKey());
             byte[] groupPrefix =
                     StorageKeys.isTruncated(position)
-                            ? Arrays.copyOf(position, StorageKeys.TRUNCATED_BYTES)
+                            ? Arrays.copyOf(position, StorageKeys.TRUNCATED_PREFIX_BYTES)
                             : null;
             if (isReverse) {
-                before = groupPrefix == null ? position : StorageKeys.above(groupPrefix);
+                before = groupPrefix == null ? position : StorageKeys.prefixEnd(groupPrefix);
             } else {
-                from = groupPrefix == null ? StorageKeys.above(position) : groupPrefix;
+                from = groupPrefix == null ? StorageKeys.prefixEnd(position) : groupPrefix;
             }
         }
-        return fill(
+        return fillPage(
                 new RangePages(
                         scope,
                         new KeyRange(
@@ -98,12 +99,12 @@ public final class PageReader {
      * keys.
      */
     public CompletableFuture<Page> scan(int segment, int segments) {
-        long partitions = scope.loop.cluster.partitioner().partitions();
+        long partitions = scope.loop.node.partitioner().partitions();
         int first = (int) Math.ceilDiv(segment * partitions, segments);
         int end = (int) Math.ceilDiv((segment + 1) * partitions, segments);
         byte[] from = null;
-        if (request.start() != null) {
-            byte[] position = request.position(request.start());
+        if (request.exclusiveStartKey() != null) {
+            byte[] position = request.position(request.exclusiveStartKey());
             int partition = partitionOf(position).value();
             if (partition < first || partition >= end) {
                 throw validation(
@@ -113,20 +114,22 @@ public final class PageReader {
                         segment);
             }
             first = partition;
-            from = StorageKeys.above(position);
+            from = StorageKeys.prefixEnd(position);
         }
-        return fill(
+        return fillPage(
                 new RangePages(
                         scope,
-                        first == end ? null : RangePages.ofPartition(request.bucket(), first, from),
+                        first == end
+                                ? null
+                                : RangePages.partitionRange(request.bucket(), first, from),
                         end));
     }
 
     private PartitionId partitionOf(byte[] key) {
-        return scope.loop.cluster.partitioner().of(Key.of(request.bucket(), key));
+        return scope.loop.node.partitioner().of(Key.of(request.bucket(), key));
     }
 
-    private CompletableFuture<Page> fill(RangePages pages) {
+    private CompletableFuture<Page> fillPage(RangePages pages) {
         return read(pages)
                 .exceptionally(failure -> {
                     DynamoException error = Futures.asError(failure);
@@ -134,7 +137,7 @@ public final class PageReader {
                             ? error
                             : new DynamoException(
                                     error.type(),
-                                    DynamoException.fill(
+                                    DynamoException.formatMessage(
                                             "{}. The page had {} items by then; a lower Limit may help",
                                             error.getMessage(),
                                             items.size()));
@@ -142,84 +145,86 @@ public final class PageReader {
     }
 
     private CompletableFuture<Page> read(RangePages pages) {
-        if (pages.rest() == null) {
-            if (group != null) {
-                group.flush(this::accept);
+        if (pages.remainingRange() == null) {
+            if (truncatedGroup != null) {
+                truncatedGroup.flush(this::addToPage);
             }
             return completedFuture(new Page(items, isFull()));
         }
         // Pages grow with the number of entries that did not count.
         int limit =
                 Math.clamp(
-                        (long) request.limit() + examined - 2L * items.size(),
+                        (long) request.limit() + examinedEntries - 2L * items.size(),
                         1,
                         RangeRequest.MAX_LIMIT);
         return pages.next(limit, (int) Math.max(RangePages.SMALL_PAGE_BYTES, MAX_BYTES - bytes))
                 .thenCompose(entries -> {
-                    examined += entries.size();
-                    return take(entries.iterator(), pages);
+                    examinedEntries += entries.size();
+                    return consumeEntries(entries.iterator(), pages);
                 });
     }
 
-    private CompletableFuture<Page> take(Iterator<RangeOutcome.Entry> entries, RangePages pages) {
+    private CompletableFuture<Page> consumeEntries(
+            Iterator<RangeOutcome.Entry> entries, RangePages pages) {
         Index index = request.index();
         while (index == null && entries.hasNext() && !isFull()) {
             RangeOutcome.Entry entry = entries.next();
-            offer(entry.key().bytes(), StoredItem.of(entry.strong()).item());
+            offer(entry.key().bytes(), StoredItem.of(entry.strongValue()).item());
         }
-        boolean hasMore = entries.hasNext() || pages.rest() != null;
+        boolean hasMore = entries.hasNext() || pages.remainingRange() != null;
         boolean mayEndEarly =
-                request.limit() == Integer.MAX_VALUE && items.size() >= MIN_LATE_ITEMS;
-        if (isFull() || (hasMore && mayEndEarly && scope.isLate())) {
+                request.limit() == Integer.MAX_VALUE && items.size() >= MIN_ITEMS_TO_END_EARLY;
+        if (isFull() || (hasMore && mayEndEarly && scope.isPastHalfTimeout())) {
             return completedFuture(new Page(items, true));
         }
         return index != null && entries.hasNext()
-                ? resolve(index, entries).thenCompose(_ -> take(entries, pages))
+                ? readIndexedItems(index, entries).thenCompose(_ -> consumeEntries(entries, pages))
                 : read(pages);
     }
 
     /** Reads the items of the next few index entries. */
-    private CompletableFuture<Void> resolve(Index index, Iterator<RangeOutcome.Entry> entries) {
+    private CompletableFuture<Void> readIndexedItems(
+            Index index, Iterator<RangeOutcome.Entry> entries) {
         String bucket = StorageKeys.bucket(request.table().id());
         Map<Key, CompletableFuture<StoredItem>> reads = new HashMap<>();
         CompletableFuture<Void> inOrder = Futures.done();
         while (entries.hasNext() && reads.size() < PARALLEL_ITEM_READS) {
             RangeOutcome.Entry entry = entries.next();
-            Key itemKey = Key.of(bucket, requireNonNull(entry.strong()).content().bytes());
+            Key itemKey = Key.of(bucket, requireNonNull(entry.strongValue()).content().bytes());
             inOrder =
                     inOrder.thenAcceptBoth(
                             reads.computeIfAbsent(itemKey, scope::readItem),
-                            (_, stored) -> takeEntry(index, entry.key(), itemKey, stored));
+                            (_, stored) -> consumeIndexEntry(index, entry.key(), itemKey, stored));
         }
         return inOrder;
     }
 
-    private void takeEntry(Index index, Key entry, Key itemKey, StoredItem stored) {
+    private void consumeIndexEntry(Index index, Key entry, Key itemKey, StoredItem stored) {
         byte[] position = Arrays.copyOf(entry.bytes(), entry.bytes().length - Long.BYTES);
         Item item = stored.item();
-        if (!stored.needs(entry)) {
-            collector.suspect(entry, itemKey);
-            if (!index.covers(item) || !Arrays.equals(position, request.position(item))) {
+        if (!stored.references(entry)) {
+            collector.reportSuspectedOrphan(entry, itemKey);
+            if (!index.includesItem(item) || !Arrays.equals(position, request.position(item))) {
                 return;
             }
         }
-        if (!Arrays.equals(position, lastOffered)) {
-            offer(position, request.fetchesItems() ? item : index.project(item));
+        if (!Arrays.equals(position, lastOfferedPosition)) {
+            offer(position, request.needsFullItems() ? item : index.project(item));
         }
     }
 
     private void offer(byte[] position, Item item) {
-        lastOffered = position;
-        if (group == null) {
-            accept(item);
+        lastOfferedPosition = position;
+        if (truncatedGroup == null) {
+            addToPage(item);
         } else {
-            group.offer(position, item, this::accept);
+            truncatedGroup.offer(position, item, this::addToPage);
         }
     }
 
-    private void accept(Item item) {
+    private void addToPage(Item item) {
         if (!isFull()) {
-            scope.hold(item.heapBytes());
+            scope.reserveMemory(item.heapBytes());
             items.add(item);
             bytes += item.sizeBytes();
         }

@@ -11,13 +11,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a query and a scan have in common.
  *
- * @param start the key after which the page starts; no node keeps a cursor
- * @param fetchesItems whether whole items are needed, instead of the index's projection
+ * @param exclusiveStartKey the key after which the page starts; no node keeps a cursor
+ * @param needsFullItems whether whole items are needed, instead of the index's projection
  */
 public record PageRequest(
-        Table table, @Nullable Index index, @Nullable Item start, int limit, boolean fetchesItems) {
-    public List<KeyAttribute> keys() {
-        return index == null ? table.keys() : index.keys();
+        Table table,
+        @Nullable Index index,
+        @Nullable Item exclusiveStartKey,
+        int limit,
+        boolean needsFullItems) {
+    public List<KeyAttribute> keyAttributes() {
+        return index == null ? table.keyAttributes() : index.keyAttributes();
     }
 
     String bucket() {
@@ -25,6 +29,6 @@ public record PageRequest(
     }
 
     byte[] position(Item item) {
-        return StorageKeys.position(keys(), table.keys(), item);
+        return StorageKeys.position(keyAttributes(), table.keyAttributes(), item);
     }
 }

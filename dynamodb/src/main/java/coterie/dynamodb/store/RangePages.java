@@ -16,59 +16,59 @@ import org.jspecify.annotations.Nullable;
  */
 final class RangePages {
     /** A small table leaves most partitions empty, so up to this many are read ahead. */
-    private static final int MAX_AHEAD = 16;
+    private static final int MAX_PREFETCHED = 16;
 
     static final int SMALL_PAGE_BYTES = 64 << 10;
 
     private final Scope scope;
     private final int endPartition;
-    private final Deque<CompletableFuture<RangeOutcome.Page>> ahead = new ArrayDeque<>();
-    private @Nullable KeyRange rest;
+    private final Deque<CompletableFuture<RangeOutcome.Page>> prefetched = new ArrayDeque<>();
+    private @Nullable KeyRange remainingRange;
     private int partitionsRead;
 
     RangePages(Scope scope, @Nullable KeyRange first, int endPartition) {
         this.scope = scope;
-        this.rest = first;
+        this.remainingRange = first;
         this.endPartition = endPartition;
     }
 
     /** The keys of a bucket in one partition, from a bound on if there is one. */
-    static KeyRange ofPartition(String bucket, int partition, byte @Nullable [] from) {
+    static KeyRange partitionRange(String bucket, int partition, byte @Nullable [] from) {
         return new KeyRange(bucket, PartitionId.of(partition), new byte[0], from, null, false);
     }
 
     /** Where the next page starts, or null at the end. */
-    @Nullable KeyRange rest() {
-        return rest;
+    @Nullable KeyRange remainingRange() {
+        return remainingRange;
     }
 
     CompletableFuture<List<RangeOutcome.Entry>> next(int limit, int maxBytes) {
-        KeyRange range = requireNonNull(rest);
-        int following = range.partition().value() + 1;
+        KeyRange range = requireNonNull(remainingRange);
+        int nextPartition = range.partition().value() + 1;
         CompletableFuture<RangeOutcome.Page> page =
-                range.from() == null && !ahead.isEmpty()
-                        ? ahead.remove()
+                range.from() == null && !prefetched.isEmpty()
+                        ? prefetched.remove()
                         : scope.range(range, limit, maxBytes);
-        while (ahead.size() < Math.min(partitionsRead - 1, MAX_AHEAD)
-                && following + ahead.size() < endPartition) {
-            ahead.add(
+        while (prefetched.size() < Math.min(partitionsRead - 1, MAX_PREFETCHED)
+                && nextPartition + prefetched.size() < endPartition) {
+            prefetched.add(
                     scope.range(
-                            ofPartition(range.bucket(), following + ahead.size(), null),
+                            partitionRange(range.bucket(), nextPartition + prefetched.size(), null),
                             limit,
                             SMALL_PAGE_BYTES));
         }
-        return page.thenApply(found -> {
-            byte[] last = found.next();
+        return page.thenApply(result -> {
+            byte[] last = result.next();
             if (last != null) {
-                rest = range.after(last);
+                remainingRange = range.after(last);
             } else {
-                rest =
-                        following < endPartition
-                                ? ofPartition(range.bucket(), following, null)
+                remainingRange =
+                        nextPartition < endPartition
+                                ? partitionRange(range.bucket(), nextPartition, null)
                                 : null;
                 partitionsRead++;
             }
-            return found.entries();
+            return result.entries();
         });
     }
 }

@@ -47,12 +47,12 @@ public final class Scope {
     static final long TIMEOUT_NANOS = 5 * Loop.SECOND;
 
     private static final long POLL_NANOS = 50 * Loop.MILLI;
-    private static final Backoff RETRIES = new Backoff(4 * Loop.MILLI, 256 * Loop.MILLI);
+    private static final Backoff RETRY_BACKOFF = new Backoff(4 * Loop.MILLI, 256 * Loop.MILLI);
 
     final Loop loop;
     final long deadline;
-    private final StrongKeys keys;
-    private long heldBytes;
+    private final StrongKeys strongKeys;
+    private long reservedBytes;
 
     public Scope(Loop loop) {
         this(loop, loop.nanos() + TIMEOUT_NANOS);
@@ -61,7 +61,7 @@ public final class Scope {
     Scope(Loop loop, long deadline) {
         this.loop = loop;
         this.deadline = deadline;
-        this.keys = loop.cluster.keys();
+        this.strongKeys = loop.node.strongKeys();
     }
 
     long remainingNanos() {
@@ -69,49 +69,49 @@ public final class Scope {
     }
 
     /** Whether more than half of the time is used, so that no further attempt should start. */
-    boolean isLate() {
+    boolean isPastHalfTimeout() {
         return remainingNanos() < TIMEOUT_NANOS / 2;
     }
 
     CompletableFuture<Void> backOff(int failures) {
-        return loop.delay(RETRIES.nanos(failures, loop.random()));
+        return loop.delay(RETRY_BACKOFF.jitteredDelayNanos(failures, loop.random()));
     }
 
     /**
      * Whether other requests leave memory for this one. A request that is alone can always finish.
      */
-    private boolean hasRoom() {
-        return loop.heldBytes - heldBytes < loop.maxHeldBytes;
+    private boolean hasMemory() {
+        return loop.reservedBytes - reservedBytes < loop.maxReservedBytes;
     }
 
-    /** Counts memory until {@link #release}, or throttles the request. */
-    public void hold(long bytes) {
-        if (!hasRoom()) {
+    /** Counts memory until {@link #releaseMemory}, or throttles the request. */
+    public void reserveMemory(long bytes) {
+        if (!hasMemory()) {
             throw error(Failure.Overloaded.OVERLOADED);
         }
-        charge(bytes);
+        addReservedBytes(bytes);
     }
 
-    void charge(long bytes) {
-        heldBytes += bytes;
-        loop.heldBytes += bytes;
+    void addReservedBytes(long bytes) {
+        reservedBytes += bytes;
+        loop.reservedBytes += bytes;
     }
 
-    long heldBytes() {
-        return heldBytes;
+    long reservedBytes() {
+        return reservedBytes;
     }
 
-    void releaseTo(long bytes) {
-        charge(bytes - heldBytes);
+    void reduceReservationTo(long bytes) {
+        addReservedBytes(bytes - reservedBytes);
     }
 
-    public void release() {
-        releaseTo(0);
+    public void releaseMemory() {
+        reduceReservationTo(0);
     }
 
     /** A new cluster needs a moment to agree on its version. */
-    public CompletableFuture<Void> awaitUpgrade() {
-        return await(() -> loop.cluster.supports(ClusterVersion.V0_3), Scope::upgradePending);
+    public CompletableFuture<Void> awaitApiSupport() {
+        return await(() -> loop.node.supports(ClusterVersion.V0_3), Scope::upgradePending);
     }
 
     /** The extra field tells an export that no table can exist yet. */
@@ -122,9 +122,9 @@ public final class Scope {
     }
 
     /** Waits for cluster time, if the caller needs it. */
-    CompletableFuture<Void> awaitClock(boolean isNeeded) {
+    CompletableFuture<Void> awaitClusterTimeIf(boolean isNeeded) {
         return await(
-                () -> !isNeeded || loop.cluster.clusterMillis() != Value.NO_TIME,
+                () -> !isNeeded || loop.node.clusterMillis() != Value.NO_TIME,
                 () -> serverError(Failure.NotReady.NO_CLUSTER_TIME));
     }
 
@@ -133,19 +133,19 @@ public final class Scope {
         if (condition.getAsBoolean()) {
             return Futures.done();
         }
-        return isLate()
+        return isPastHalfTimeout()
                 ? failedFuture(error.get())
                 : loop.delay(POLL_NANOS).thenCompose(_ -> await(condition, error));
     }
 
     CompletableFuture<Optional<Found>> read(Key key) {
         return send((nanos, listener) ->
-                        keys.strong(
+                        strongKeys.execute(
                                 new StrongRequest(key, StrongRequest.Read.READ, null, nanos),
                                 listener::accept))
                 .thenApply(outcome -> {
                     if (outcome instanceof Failure.Contended) {
-                        throw contention();
+                        throw contentionError();
                     }
                     return successful(outcome) instanceof Found found
                             ? Optional.of(found)
@@ -164,7 +164,8 @@ public final class Scope {
     CompletableFuture<Boolean> write(Key key, Condition condition, Value value) {
         StrongRequest.Change change = new StrongRequest.Change(condition, value);
         return send((nanos, listener) ->
-                        keys.strong(new StrongRequest(key, change, null, nanos), listener::accept))
+                        strongKeys.execute(
+                                new StrongRequest(key, change, null, nanos), listener::accept))
                 .thenApply(outcome -> successful(outcome) instanceof StrongOutcome.Changed);
     }
 
@@ -175,7 +176,7 @@ public final class Scope {
 
     CompletableFuture<RangeOutcome.Page> range(KeyRange range, int limit, int maxBytes) {
         return send((nanos, listener) ->
-                        keys.rangeStrong(
+                        strongKeys.rangeStrong(
                                 new RangeRequest(range, limit, maxBytes, null, nanos),
                                 listener::accept))
                 .thenApply(outcome -> (RangeOutcome.Page) successful(outcome));
@@ -183,14 +184,14 @@ public final class Scope {
 
     CompletableFuture<ListOutcome.Listed> list(String bucket, byte @Nullable [] after, int limit) {
         return send((nanos, listener) ->
-                        keys.listStrong(
+                        strongKeys.listStrong(
                                 new ListRequest(bucket, new byte[0], after, limit, nanos),
                                 listener::accept))
                 .thenApply(outcome -> (ListOutcome.Listed) successful(outcome));
     }
 
-    CompletableFuture<SnapshotOutcome> snapshot(List<Key> all) {
-        return send((nanos, listener) -> keys.snapshot(all, nanos, listener::accept))
+    CompletableFuture<SnapshotOutcome> snapshot(List<Key> snapshotKeys) {
+        return send((nanos, listener) -> strongKeys.snapshot(snapshotKeys, nanos, listener::accept))
                 .thenApply(SnapshotOutcome.class::cast);
     }
 
@@ -206,7 +207,7 @@ public final class Scope {
 
     private CompletableFuture<Optional<Key>> transact(List<Part> parts, String id, int failures) {
         return send((nanos, listener) ->
-                        keys.transact(
+                        strongKeys.transact(
                                 new TransactionRequest(
                                         id, parts, null, failures == 0 ? nanos - nanos / 4 : nanos),
                                 listener::accept))
@@ -214,14 +215,14 @@ public final class Scope {
                         switch ((TransactionOutcome) outcome) {
                             case TransactionOutcome.Committed _ ->
                                     completedFuture(Optional.empty());
-                            case TransactionOutcome.Refused refused ->
-                                    completedFuture(Optional.of(refused.key()));
+                            case TransactionOutcome.Rejected rejection ->
+                                    completedFuture(Optional.of(rejection.key()));
                             case StrongOutcome.IdInUse _ ->
                                     throw new IllegalStateException(
                                             "the random id " + id + " is in use");
                             case Failure.Overloaded overloaded when failures == 0 ->
                                     throw error(overloaded);
-                            case Failure _ when remainingNanos() > RETRIES.maxNanos() ->
+                            case Failure _ when remainingNanos() > RETRY_BACKOFF.maxNanos() ->
                                     backOff(failures)
                                             .thenCompose(_ -> transact(parts, id, failures + 1));
                             case Failure failure -> throw serverError(failure);
@@ -248,7 +249,7 @@ public final class Scope {
         return outcome;
     }
 
-    static DynamoException contention() {
+    static DynamoException contentionError() {
         return new DynamoException(
                 ErrorType.THROTTLING,
                 "The request waited too long for other writes to the same key; nothing was changed");
@@ -264,10 +265,10 @@ public final class Scope {
     static DynamoException serverError(Failure failure) {
         String reason =
                 switch (failure) {
-                    case Failure.QuorumNotMet missed ->
-                            missed.received()
+                    case Failure.QuorumNotMet notMet ->
+                            notMet.received()
                                     + " of the "
-                                    + missed.required()
+                                    + notMet.required()
                                     + " required replicas responded";
                     case Failure.NotReady notReady -> notReady.reason();
                     case Failure.StorageFull _ -> "the disks of the replicas are full";

@@ -12,27 +12,30 @@ public final class Store {
     private final TransactionQueue transactions;
     private final EntryCollector collector;
     private final List<ItemWriter> writers;
-    private final ItemCounter counter;
+    private final ItemCounter itemCounter;
 
     private Store(
-            Loop loop, EntryCollector collector, List<ItemWriter> writers, ItemCounter counter) {
+            Loop loop,
+            EntryCollector collector,
+            List<ItemWriter> writers,
+            ItemCounter itemCounter) {
         this.loop = loop;
         this.catalog = new Catalog(loop);
         this.transactions = new TransactionQueue(loop);
         this.collector = collector;
         this.writers = writers;
-        this.counter = counter;
+        this.itemCounter = itemCounter;
     }
 
     /** One store for each loop of a node. */
-    public static List<Store> on(List<Loop> loops) {
+    public static List<Store> forLoops(List<Loop> loops) {
         List<ItemWriter> writers = new ArrayList<>();
         List<Store> stores = new ArrayList<>();
-        ItemCounter counter = new ItemCounter(loops.getFirst());
+        ItemCounter itemCounter = new ItemCounter(loops.getFirst());
         for (Loop loop : loops) {
             EntryCollector collector = new EntryCollector(loop, loops.size());
             writers.add(new ItemWriter(loop, collector));
-            stores.add(new Store(loop, collector, writers, counter));
+            stores.add(new Store(loop, collector, writers, itemCounter));
         }
         return stores;
     }
@@ -45,8 +48,8 @@ public final class Store {
         return catalog;
     }
 
-    public ItemCounter counter() {
-        return counter;
+    public ItemCounter itemCounter() {
+        return itemCounter;
     }
 
     /** Changes one item, through the node's only queue for it. */
@@ -56,7 +59,9 @@ public final class Store {
     }
 
     public CompletableFuture<ItemTransaction.Result> transact(
-            Scope scope, List<Mutation> mutations, ItemTransaction.@Nullable Token token) {
+            Scope scope,
+            List<Mutation> mutations,
+            ItemTransaction.@Nullable IdempotencyToken token) {
         return transactions.run(
                 mutations.stream().map(Mutation::key).toList(),
                 new ItemTransaction(scope, collector, mutations, token)::run);

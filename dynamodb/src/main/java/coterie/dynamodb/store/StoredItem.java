@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  * entry's index id and nonce, and the attributes.
  *
  * @param item empty if there is none
- * @param nonces identify the item's current entry in each index, by the index's id
+ * @param indexEntryNonces identify the item's current entry in each index, by the index's id
  * @param unchanged the condition that nobody has written the item since
  */
 public record StoredItem(
-        Item item, Map<Long, Long> nonces, long expiresAtMillis, Condition unchanged) {
+        Item item, Map<Long, Long> indexEntryNonces, long expiresAtMillis, Condition unchanged) {
     private static final int FORMAT = 1;
 
     static final StoredItem ABSENT =
@@ -45,13 +45,13 @@ public record StoredItem(
             if (format != FORMAT) {
                 throw new MalformedException("unknown format " + format);
             }
-            Map<Long, Long> nonces = new HashMap<>();
-            for (int left = in.count(2 * Long.BYTES); left > 0; left--) {
-                nonces.put(in.u64(), in.u64());
+            Map<Long, Long> indexEntryNonces = new HashMap<>();
+            for (int remaining = in.count(2 * Long.BYTES); remaining > 0; remaining--) {
+                indexEntryNonces.put(in.u64(), in.u64());
             }
             return new StoredItem(
                     ItemCodec.decode(in),
-                    nonces,
+                    indexEntryNonces,
                     found.content().expiresAtMillis(),
                     new Condition.Unchanged(found.version()));
         } catch (MalformedException e) {
@@ -59,11 +59,11 @@ public record StoredItem(
         }
     }
 
-    static Content encode(Item item, SortedMap<Long, Long> nonces, long expiresAtMillis) {
+    static Content encode(Item item, SortedMap<Long, Long> indexEntryNonces, long expiresAtMillis) {
         Output out = new Output((int) (item.sizeBytes() + 4 * item.valueCount()) + 64);
         out.u8(FORMAT);
-        out.varint(nonces.size());
-        nonces.forEach((index, nonce) -> {
+        out.varint(indexEntryNonces.size());
+        indexEntryNonces.forEach((index, nonce) -> {
             out.u64(index);
             out.u64(nonce);
         });
@@ -72,8 +72,8 @@ public record StoredItem(
     }
 
     /** Whether the item needs this index entry, whose key ends with its nonce. */
-    boolean needs(Key entry) {
-        return nonces.containsValue(
+    boolean references(Key entry) {
+        return indexEntryNonces.containsValue(
                 ByteBuffer.wrap(entry.bytes()).getLong(entry.bytes().length - Long.BYTES));
     }
 }

@@ -24,18 +24,19 @@ final class TransactionQueue {
     }
 
     <T> CompletableFuture<T> run(List<Key> keys, Supplier<CompletableFuture<T>> transaction) {
-        CompletableFuture<Void> turn =
+        CompletableFuture<Void> predecessorsDone =
                 CompletableFuture.allOf(
                         keys.stream()
                                 .map(lastByKey::get)
                                 .filter(Objects::nonNull)
                                 .toArray(CompletableFuture<?>[]::new));
-        if (!turn.isDone()) {
-            loop.environment().after(MAX_WAIT_NANOS, () -> turn.complete(null));
+        if (!predecessorsDone.isDone()) {
+            loop.environment().schedule(MAX_WAIT_NANOS, () -> predecessorsDone.complete(null));
         }
         CompletableFuture<Void> ended = new CompletableFuture<>();
         keys.forEach(key -> lastByKey.put(key, ended));
-        return turn.thenCompose(_ -> transaction.get())
+        return predecessorsDone
+                .thenCompose(_ -> transaction.get())
                 .whenComplete((_, _) -> {
                     keys.forEach(key -> lastByKey.remove(key, ended));
                     loop.post(() -> ended.complete(null));

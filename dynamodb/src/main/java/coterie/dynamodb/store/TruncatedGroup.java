@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class TruncatedGroup {
     private final PageRequest request;
-    private final SortRange range;
+    private final SortKeyRange range;
     private final Comparator<byte[]> order;
     private final byte @Nullable [] start;
     private final NavigableMap<byte[], Item> items;
     private byte[] lastPosition = {};
     private long bytes;
 
-    TruncatedGroup(PageRequest request, SortRange range, boolean isReverse) {
+    TruncatedGroup(PageRequest request, SortKeyRange range, boolean isReverse) {
         Comparator<byte[]> ascending = Arrays::compareUnsigned;
-        Item startKey = request.start();
+        Item startKey = request.exclusiveStartKey();
         this.request = request;
         this.range = range;
         this.order = isReverse ? ascending.reversed() : ascending;
@@ -32,14 +32,14 @@ final class TruncatedGroup {
         this.start =
                 startKey == null
                         ? null
-                        : StorageKeys.fullOrder(
-                                StorageKeys.sortKey(request.keys(), startKey),
+                        : StorageKeys.untruncatedOrderingKey(
+                                StorageKeys.sortKey(request.keyAttributes(), startKey),
                                 request.position(startKey));
     }
 
     /** Takes the next item in storage order, and passes on those whose order is settled. */
     void offer(byte[] position, Item item, Consumer<Item> page) {
-        if (Arrays.mismatch(position, lastPosition) < StorageKeys.TRUNCATED_BYTES) {
+        if (Arrays.mismatch(position, lastPosition) < StorageKeys.TRUNCATED_PREFIX_BYTES) {
             flush(page);
         }
         lastPosition = position;
@@ -47,10 +47,10 @@ final class TruncatedGroup {
             page.accept(item);
             return;
         }
-        byte[] sortKey = StorageKeys.sortKey(request.keys(), item);
-        byte[] place = StorageKeys.fullOrder(sortKey, position);
-        if (range.contains(sortKey) && (start == null || order.compare(place, start) > 0)) {
-            items.put(place, item);
+        byte[] sortKey = StorageKeys.sortKey(request.keyAttributes(), item);
+        byte[] orderingKey = StorageKeys.untruncatedOrderingKey(sortKey, position);
+        if (range.contains(sortKey) && (start == null || order.compare(orderingKey, start) > 0)) {
+            items.put(orderingKey, item);
             bytes += item.sizeBytes();
             while (items.size() > request.limit()
                     || bytes - items.lastEntry().getValue().sizeBytes() >= PageReader.MAX_BYTES) {

@@ -10,20 +10,20 @@ import java.util.LinkedHashMap;
  */
 final class WritePacing {
     private static final int MAX_KEYS = 1_024;
-    private static final long MAX_TURN_NANOS = 200 * Loop.MILLI;
+    private static final long MAX_BURST_NANOS = 200 * Loop.MILLI;
     private static final long MAX_ROUND_NANOS = 100 * Loop.MILLI;
 
     /** A conflict makes this many of the node's following turns one write long. */
-    private static final int SHORT_TURNS = 8;
+    private static final int PAUSES_AFTER_CONFLICT = 8;
 
-    private final LinkedHashMap<Key, Turn> recent = new LinkedHashMap<>(16, 0.75f, true);
+    private final LinkedHashMap<Key, WriteBurst> burstsByKey = new LinkedHashMap<>(16, 0.75f, true);
 
-    private static final class Turn {
+    private static final class WriteBurst {
         long startNanos;
         long endNanos;
-        int shortTurns;
+        int remainingPauses;
 
-        Turn(long nowNanos) {
+        WriteBurst(long nowNanos) {
             startNanos = nowNanos;
             endNanos = nowNanos;
         }
@@ -33,22 +33,22 @@ final class WritePacing {
     long pauseNanos(Loop loop, Key key, long startNanos, boolean hasConflicted) {
         long now = loop.nanos();
         long round = Math.clamp(now - startNanos, 1, MAX_ROUND_NANOS);
-        Turn turn = recent.computeIfAbsent(key, _ -> new Turn(startNanos));
-        if (recent.size() > MAX_KEYS) {
-            recent.pollFirstEntry();
+        WriteBurst burst = burstsByKey.computeIfAbsent(key, _ -> new WriteBurst(startNanos));
+        if (burstsByKey.size() > MAX_KEYS) {
+            burstsByKey.pollFirstEntry();
         }
-        if (startNanos - turn.endNanos > round) {
-            turn.startNanos = startNanos;
+        if (startNanos - burst.endNanos > round) {
+            burst.startNanos = startNanos;
         }
-        turn.endNanos = now;
+        burst.endNanos = now;
         if (hasConflicted) {
-            turn.shortTurns = SHORT_TURNS;
+            burst.remainingPauses = PAUSES_AFTER_CONFLICT;
             return loop.random().nextLong(round) / 4;
         }
-        if (turn.shortTurns == 0 && startNanos - turn.startNanos < MAX_TURN_NANOS) {
+        if (burst.remainingPauses == 0 && startNanos - burst.startNanos < MAX_BURST_NANOS) {
             return 0;
         }
-        turn.shortTurns = Math.max(0, turn.shortTurns - 1);
+        burst.remainingPauses = Math.max(0, burst.remainingPauses - 1);
         return 2 * round + loop.random().nextLong(2 * round);
     }
 }

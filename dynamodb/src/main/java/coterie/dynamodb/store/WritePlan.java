@@ -34,10 +34,10 @@ import java.util.function.Supplier;
  */
 final class WritePlan {
     /** Entries outlive their item by more than the error of cluster time. */
-    private static final long ENTRY_MARGIN_MILLIS = 60_000;
+    private static final long INDEX_ENTRY_EXTRA_TTL_MILLIS = 60_000;
 
     /** DynamoDB takes an expiry more than five years ago for a mistake. */
-    private static final long MAX_PAST_MILLIS = 1_826L * 24 * 3_600_000;
+    private static final long MAX_EXPIRY_AGE_MILLIS = 1_826L * 24 * 3_600_000;
 
     private final Key key;
     private final StoredItem old;
@@ -50,28 +50,32 @@ final class WritePlan {
     /**
      * Old entries at the same position as their replacements, which differ only in their expiry.
      */
-    private final List<Key> renewed = new ArrayList<>();
+    private final List<Key> entriesWithOldExpiry = new ArrayList<>();
 
     /** If the table has a time to live, the node must have cluster time. */
     WritePlan(Loop loop, Table table, Key key, StoredItem old, Item item) {
         this.key = key;
         this.old = old;
         this.item = item;
-        this.expiresAtMillis = expiry(loop.cluster, table, item);
+        this.expiresAtMillis = expiry(loop.node, table, item);
         for (Index index : table.indexes()) {
-            Long oldNonce = old.nonces().get(index.id());
+            Long oldNonce = old.indexEntryNonces().get(index.id());
             byte[] position =
-                    index.covers(item)
-                            ? StorageKeys.position(index.keys(), table.keys(), item)
+                    index.includesItem(item)
+                            ? StorageKeys.position(
+                                    index.keyAttributes(), table.keyAttributes(), item)
                             : null;
             if (oldNonce != null) {
-                byte[] oldPosition = StorageKeys.position(index.keys(), table.keys(), old.item());
+                byte[] oldPosition =
+                        StorageKeys.position(
+                                index.keyAttributes(), table.keyAttributes(), old.item());
                 boolean stays = Arrays.equals(position, oldPosition);
                 if (stays && expiresAtMillis == old.expiresAtMillis()) {
                     nonces.put(index.id(), oldNonce);
                     continue;
                 }
-                (stays ? renewed : removed).add(entryKey(index, oldPosition, oldNonce));
+                (stays ? entriesWithOldExpiry : removed)
+                        .add(entryKey(index, oldPosition, oldNonce));
             }
             if (position != null) {
                 long nonce = loop.random().nextLong();
@@ -90,7 +94,7 @@ final class WritePlan {
                         .array());
     }
 
-    private static long expiry(Cluster cluster, Table table, Item item) {
+    private static long expiry(NodeServices node, Table table, Item item) {
         String attribute = table.timeToLiveAttribute();
         if (attribute == null
                 || !(item.get(attribute) instanceof Scalar seconds)
@@ -99,8 +103,8 @@ final class WritePlan {
         }
         long millis = (long) (seconds.decimal().doubleValue() * 1_000);
         boolean isPlausible =
-                millis >= Math.max(0, cluster.clusterMillis() - MAX_PAST_MILLIS)
-                        && millis <= Value.MAX_EXPIRY_MILLIS - ENTRY_MARGIN_MILLIS;
+                millis >= Math.max(0, node.clusterMillis() - MAX_EXPIRY_AGE_MILLIS)
+                        && millis <= Value.MAX_EXPIRY_MILLIS - INDEX_ENTRY_EXTRA_TTL_MILLIS;
         return isPlausible ? millis : Value.NEVER;
     }
 
@@ -115,7 +119,7 @@ final class WritePlan {
                 : StoredItem.encode(item, nonces, expiresAtMillis);
     }
 
-    Part part() {
+    Part toTransactionPart() {
         return new Part(key, old.unchanged(), value());
     }
 
@@ -146,7 +150,8 @@ final class WritePlan {
                     // effect.
                     if (failure == null && isWritten) {
                         plans.forEach(plan -> collector.remove(plan.removed));
-                        plans.forEach(plan -> collector.removeAfterReads(plan.renewed));
+                        plans.forEach(
+                                plan -> collector.removeAfterReads(plan.entriesWithOldExpiry));
                     } else if (failure == null
                             || DynamoException.isThrottling(failure)
                             || entriesWritten.isCompletedExceptionally()) {
@@ -161,6 +166,6 @@ final class WritePlan {
                 key.bytes(),
                 expiresAtMillis == Value.NEVER
                         ? Value.NEVER
-                        : expiresAtMillis + ENTRY_MARGIN_MILLIS);
+                        : expiresAtMillis + INDEX_ENTRY_EXTRA_TTL_MILLIS);
     }
 }

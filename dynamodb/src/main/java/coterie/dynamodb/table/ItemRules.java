@@ -17,14 +17,14 @@ public final class ItemRules {
     private ItemRules() {}
 
     public static void checkKey(Table table, Item key) {
-        if (key.attributes().size() != table.keys().size()) {
+        if (key.attributes().size() != table.keyAttributes().size()) {
             throw KeyAttribute.schemaMismatch();
         }
-        table.keys().forEach(attribute -> attribute.check(key.get(attribute.name())));
+        table.keyAttributes().forEach(attribute -> attribute.check(key.get(attribute.name())));
     }
 
     public static void checkItem(Table table, Item item) {
-        for (KeyAttribute key : table.keys()) {
+        for (KeyAttribute key : table.keyAttributes()) {
             AttributeValue value = item.get(key.name());
             if (value == null) {
                 throw invalidParameter("Missing the key {} in the item", key.name());
@@ -38,19 +38,21 @@ public final class ItemRules {
             }
             key.check(value);
         }
-        forIndexKeys(table, (key, index) -> key.checkIndexed(item.get(key.name()), index));
+        forIndexKeys(table, (key, index) -> key.checkIndexKeyValue(item.get(key.name()), index));
     }
 
     /** Rejects only empty values of keys, which fail a transaction instead of cancelling it. */
-    public static void checkNotEmpty(Table table, Item item) {
+    public static void checkKeysNotEmpty(Table table, Item item) {
         Predicate<KeyAttribute> isEmpty =
                 key -> new Scalar(key.type(), new byte[0]).equals(item.get(key.name()));
-        table.keys().stream().filter(isEmpty).forEach(key -> key.check(item.get(key.name())));
+        table.keyAttributes().stream()
+                .filter(isEmpty)
+                .forEach(key -> key.check(item.get(key.name())));
         forIndexKeys(
                 table,
                 (key, index) -> {
                     if (isEmpty.test(key)) {
-                        key.checkIndexed(item.get(key.name()), index);
+                        key.checkIndexKeyValue(item.get(key.name()), index);
                     }
                 });
     }
@@ -58,7 +60,7 @@ public final class ItemRules {
     /** Checks what can be known of an update without the item. */
     public static void checkUpdate(Table table, Update update) {
         List<DocumentPath> paths = update.targets().paths();
-        for (KeyAttribute key : table.keys()) {
+        for (KeyAttribute key : table.keyAttributes()) {
             if (paths.stream().anyMatch(path -> path.attribute().equals(key.name()))) {
                 throw invalidParameter(
                         "Cannot update attribute {}. This attribute is part of the key",
@@ -69,14 +71,15 @@ public final class ItemRules {
         checkPaths(table, paths);
     }
 
-    public static void checkUpdated(Table table, Item old, Item updated) {
+    public static void checkUpdatedIndexKeys(Table table, Item old, Item updated) {
         forIndexKeys(
-                table, (key, _) -> key.checkUpdated(old.get(key.name()), updated.get(key.name())));
+                table,
+                (key, _) -> key.checkUpdatedIndexKey(old.get(key.name()), updated.get(key.name())));
     }
 
     /** Rejects paths that lead into a key attribute. */
     public static void checkPaths(Table table, List<DocumentPath> paths) {
-        table.keys().forEach(key -> checkScalar(key, "Key", paths));
+        table.keyAttributes().forEach(key -> checkScalar(key, "Key", paths));
         forIndexKeys(table, (key, _) -> checkScalar(key, "IndexKey", paths));
     }
 
@@ -94,6 +97,7 @@ public final class ItemRules {
 
     private static void forIndexKeys(Table table, BiConsumer<KeyAttribute, String> check) {
         table.indexes()
-                .forEach(index -> index.keys().forEach(key -> check.accept(key, index.name())));
+                .forEach(index ->
+                        index.keyAttributes().forEach(key -> check.accept(key, index.name())));
     }
 }

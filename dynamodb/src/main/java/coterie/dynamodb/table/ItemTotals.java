@@ -9,7 +9,7 @@ import java.util.Map;
 
 /** Adds up the number and size of the items in a table and in each of its indexes. */
 public final class ItemTotals {
-    private final Total inTable = new Total();
+    private final Total tableTotal = new Total();
     private final Map<Long, Total> byIndexId = new HashMap<>();
     private final List<Index> indexes;
 
@@ -22,7 +22,7 @@ public final class ItemTotals {
             bytes += item.sizeBytes();
         }
 
-        void describe(JsonNode description, String sizeField) {
+        void writeTo(JsonNode description, String sizeField) {
             ((ObjectNode) description).put("ItemCount", items).put(sizeField, bytes);
         }
     }
@@ -32,27 +32,27 @@ public final class ItemTotals {
     }
 
     public void add(Item item) {
-        inTable.add(item);
+        tableTotal.add(item);
         for (Index index : indexes) {
-            if (index.covers(item)) {
-                ofIndex(index.id()).add(index.project(item));
+            if (index.includesItem(item)) {
+                indexTotal(index.id()).add(index.project(item));
             }
         }
     }
 
-    private Total ofIndex(long id) {
+    private Total indexTotal(long id) {
         return byIndexId.computeIfAbsent(id, _ -> new Total());
     }
 
     /** Puts the totals into a later revision of the description. */
-    public Table describe(Table current) {
-        return current.edited(stored -> {
-            inTable.describe(stored.path("Table"), "TableSizeBytes");
-            for (String list : List.of(Table.GLOBAL_INDEXES, Table.LOCAL_INDEXES)) {
-                for (JsonNode index : stored.path("Table").path(list)) {
+    public Table applyTo(Table current) {
+        return current.nextRevision(stored -> {
+            tableTotal.writeTo(stored.path("Table"), "TableSizeBytes");
+            for (String indexListField : List.of(Table.GLOBAL_INDEXES, Table.LOCAL_INDEXES)) {
+                for (JsonNode index : stored.path("Table").path(indexListField)) {
                     long id =
                             stored.path("IndexIds").path(index.path("IndexName").asText()).asLong();
-                    ofIndex(id).describe(index, "IndexSizeBytes");
+                    indexTotal(id).writeTo(index, "IndexSizeBytes");
                 }
             }
         });

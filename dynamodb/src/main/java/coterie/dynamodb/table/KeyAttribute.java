@@ -37,7 +37,9 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
         }
         if (value.sizeBytes() == 0) {
             throw validation(
-                    "One or more parameter values are not valid. {} Key: {}", emptiness(), name);
+                    "One or more parameter values are not valid. {} Key: {}",
+                    emptyValueMessage(),
+                    name);
         }
         if (value.sizeBytes() > maxBytes()) {
             throw invalidParameter(
@@ -63,7 +65,7 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
     }
 
     /** Rejects a put's value for an index key. */
-    void checkIndexed(@Nullable AttributeValue value, String index) {
+    void checkIndexKeyValue(@Nullable AttributeValue value, String index) {
         if (value == null || accepts(value)) {
             return;
         }
@@ -72,7 +74,7 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
                 ? validation(
                         "One or more parameter values are not valid. A value specified for a"
                                 + " secondary index key is not supported. {} IndexName: {}, IndexKey: {}",
-                        emptiness(),
+                        emptyValueMessage(),
                         index,
                         name)
                 : invalidParameter(
@@ -87,7 +89,7 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
     /**
      * Rejects an update's result for an index key. An invalid value from before the index may stay.
      */
-    void checkUpdated(@Nullable AttributeValue old, @Nullable AttributeValue value) {
+    void checkUpdatedIndexKey(@Nullable AttributeValue old, @Nullable AttributeValue value) {
         if (value == null || accepts(value) || value.equals(old)) {
             return;
         }
@@ -96,7 +98,7 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
                         "One or more parameter values are not valid. The update expression"
                                 + " attempted to update a secondary index key to a value that is not"
                                 + " supported. {}",
-                        emptiness())
+                        emptyValueMessage())
                 : validation(
                         "The update expression attempted to update the secondary index key {}",
                         value.type() == type
@@ -104,7 +106,7 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
                                 : "to unsupported type");
     }
 
-    private String emptiness() {
+    private String emptyValueMessage() {
         return "The AttributeValue for a key attribute cannot contain an empty "
                 + (type == AttributeType.S ? "string" : "binary")
                 + " value.";

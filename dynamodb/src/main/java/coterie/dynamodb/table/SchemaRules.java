@@ -23,33 +23,34 @@ final class SchemaRules {
     private SchemaRules() {}
 
     static void check(JsonNode table) {
-        List<String> defined = names(table.path("AttributeDefinitions"));
-        List<String> keys = names(table.path("KeySchema"));
-        if (keys.size() > defined.size()) {
+        List<String> definedAttributes = attributeNames(table.path("AttributeDefinitions"));
+        List<String> keys = attributeNames(table.path("KeySchema"));
+        if (keys.size() > definedAttributes.size()) {
             throw validation("Invalid KeySchema: Some index key attribute have no definition");
         }
-        checkKeys(table, defined, false);
-        if (new HashSet<>(defined).size() < defined.size()) {
+        checkKeys(table, definedAttributes, false);
+        if (new HashSet<>(definedAttributes).size() < definedAttributes.size()) {
             throw validation("Cannot have two attributes with the same name");
         }
         if (!table.has(Table.LOCAL_INDEXES)
                 && !table.has(Table.GLOBAL_INDEXES)
-                && keys.size() != defined.size()) {
+                && keys.size() != definedAttributes.size()) {
             throw invalidParameter(
                     "Number of attributes in KeySchema does not exactly match number of"
                             + " attributes defined in AttributeDefinitions");
         }
-        checkIndexes(table, keys, defined);
+        checkIndexes(table, keys, definedAttributes);
         Set<String> used = keyAttributes(table);
-        if (used.size() < defined.size()) {
+        if (used.size() < definedAttributes.size()) {
             throw invalidParameter(
                     "Some AttributeDefinitions are not used. AttributeDefinitions: {}, keys used: {}",
-                    defined,
+                    definedAttributes,
                     used);
         }
     }
 
-    private static void checkIndexes(JsonNode table, List<String> keys, List<String> defined) {
+    private static void checkIndexes(
+            JsonNode table, List<String> keys, List<String> definedAttributes) {
         if (table.path(Table.LOCAL_INDEXES).size() > MAX_LOCAL_INDEXES) {
             throw invalidParameter(
                     "Number of LocalSecondaryIndexes exceeds per-table limit of {}",
@@ -66,42 +67,43 @@ final class SchemaRules {
                             + " specifying a LocalSecondaryIndex");
         }
         Set<String> indexNames = new HashSet<>();
-        int projected = 0;
-        for (String list : List.of(Table.LOCAL_INDEXES, Table.GLOBAL_INDEXES)) {
-            if (table.has(list) && table.get(list).isEmpty()) {
-                throw invalidParameter("List of {} is empty", list);
+        int projectedAttributeCount = 0;
+        for (String indexListField : List.of(Table.LOCAL_INDEXES, Table.GLOBAL_INDEXES)) {
+            if (table.has(indexListField) && table.get(indexListField).isEmpty()) {
+                throw invalidParameter("List of {} is empty", indexListField);
             }
-            for (JsonNode index : table.path(list)) {
+            for (JsonNode index : table.path(indexListField)) {
                 String name = index.path("IndexName").asText();
-                checkKeys(index, defined, list.equals(Table.GLOBAL_INDEXES));
-                if (list.equals(Table.LOCAL_INDEXES)) {
-                    checkLocalKeys(name, names(index.path("KeySchema")), keys);
+                checkKeys(index, definedAttributes, indexListField.equals(Table.GLOBAL_INDEXES));
+                if (indexListField.equals(Table.LOCAL_INDEXES)) {
+                    checkLocalKeys(name, attributeNames(index.path("KeySchema")), keys);
                 }
                 checkProjection(index.path("Projection"));
                 if (!indexNames.add(name)) {
                     throw invalidParameter("Duplicate index name: {}", name);
                 }
-                projected += index.at("/Projection/NonKeyAttributes").size();
+                projectedAttributeCount += index.at("/Projection/NonKeyAttributes").size();
             }
         }
-        if (projected > MAX_PROJECTED_ATTRIBUTES) {
+        if (projectedAttributeCount > MAX_PROJECTED_ATTRIBUTES) {
             throw invalidParameter(
                     "Number of projected attributes in all indexes exceeds limit of {},"
                             + " number of projected attributes: {}",
                     MAX_PROJECTED_ATTRIBUTES,
-                    projected);
+                    projectedAttributeCount);
         }
     }
 
-    private static void checkKeys(JsonNode owner, List<String> defined, boolean isGlobalIndex) {
-        List<String> keys = names(owner.path("KeySchema"));
-        List<String> kinds = owner.path("KeySchema").findValuesAsText("KeyType");
-        if (!defined.containsAll(keys)) {
+    private static void checkKeys(
+            JsonNode tableOrIndex, List<String> definedAttributes, boolean isGlobalIndex) {
+        List<String> keys = attributeNames(tableOrIndex.path("KeySchema"));
+        List<String> kinds = tableOrIndex.path("KeySchema").findValuesAsText("KeyType");
+        if (!definedAttributes.containsAll(keys)) {
             throw invalidParameter(
                     "Some index key attributes are not defined in AttributeDefinitions."
                             + " Keys: {}, AttributeDefinitions: {}",
                     keys,
-                    defined);
+                    definedAttributes);
         }
         if (new HashSet<>(keys).size() < keys.size()) {
             throw validation(
@@ -112,7 +114,7 @@ final class SchemaRules {
                     "Invalid KeySchema: The first KeySchemaElement is not a HASH key type");
         }
         if (isGlobalIndex) {
-            checkGlobalKeys(owner.path("IndexName").asText(), kinds);
+            checkGlobalKeys(tableOrIndex.path("IndexName").asText(), kinds);
         } else if (keys.size() == 2 && !kinds.getLast().equals("RANGE")) {
             throw validation(
                     "Invalid KeySchema: The second KeySchemaElement is not a RANGE key type");
@@ -167,13 +169,13 @@ final class SchemaRules {
 
     /** The attributes that are keys of the table or of an index. */
     static Set<String> keyAttributes(JsonNode table) {
-        Set<String> used = new LinkedHashSet<>(names(table.path("KeySchema")));
-        used.addAll(names(table.path(Table.LOCAL_INDEXES)));
-        used.addAll(names(table.path(Table.GLOBAL_INDEXES)));
+        Set<String> used = new LinkedHashSet<>(attributeNames(table.path("KeySchema")));
+        used.addAll(attributeNames(table.path(Table.LOCAL_INDEXES)));
+        used.addAll(attributeNames(table.path(Table.GLOBAL_INDEXES)));
         return used;
     }
 
-    private static List<String> names(JsonNode list) {
+    private static List<String> attributeNames(JsonNode list) {
         return list.findValuesAsText("AttributeName");
     }
 }

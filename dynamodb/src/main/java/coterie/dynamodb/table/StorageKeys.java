@@ -21,28 +21,30 @@ import org.jspecify.annotations.Nullable;
  * collection, in the order of their sort keys.
  */
 public final class StorageKeys {
-    private static final int PREFIX_BYTES = 23;
-    private static final int MAX_SORT_BYTES = 352;
+    private static final int PARTITION_PREFIX_BYTES = 23;
+    private static final int MAX_SORT_KEY_BYTES = 352;
     private static final int DIGEST_BYTES = 16;
 
     /**
      * Positions that share this many bytes have truncated sort keys, and lie in the order of their
      * digests.
      */
-    public static final int TRUNCATED_BYTES = PREFIX_BYTES + MAX_SORT_BYTES;
+    public static final int TRUNCATED_PREFIX_BYTES = PARTITION_PREFIX_BYTES + MAX_SORT_KEY_BYTES;
 
     private StorageKeys() {}
 
     /** The bucket of the table or index with this id. */
     public static String bucket(long id) {
-        return Key.OWN_BUCKET + HexFormat.of().toHexDigits(id) + "@";
+        return Key.INTERNAL_BUCKET_PREFIX + HexFormat.of().toHexDigits(id) + "@";
     }
 
     /** What all positions with this partition key begin with. */
     public static byte[] prefix(byte[] partitionKey) {
         byte[] prefix =
-                Arrays.copyOf(Base64.getUrlEncoder().encode(sha256(partitionKey)), PREFIX_BYTES);
-        prefix[PREFIX_BYTES - 1] = '/';
+                Arrays.copyOf(
+                        Base64.getUrlEncoder().encode(sha256(partitionKey)),
+                        PARTITION_PREFIX_BYTES);
+        prefix[PARTITION_PREFIX_BYTES - 1] = '/';
         return prefix;
     }
 
@@ -51,7 +53,7 @@ public final class StorageKeys {
         Output out = new Output();
         out.bytes(partitionPrefix);
         escape(out, sortKey);
-        return Arrays.copyOf(out.array(), Math.min(out.size(), TRUNCATED_BYTES));
+        return Arrays.copyOf(out.array(), Math.min(out.size(), TRUNCATED_PREFIX_BYTES));
     }
 
     /** The position of an item by these keys, which are the table's or an index's. */
@@ -106,11 +108,11 @@ public final class StorageKeys {
     }
 
     public static boolean isTruncated(byte[] position) {
-        return position.length == TRUNCATED_BYTES + DIGEST_BYTES;
+        return position.length == TRUNCATED_PREFIX_BYTES + DIGEST_BYTES;
     }
 
     /** Orders the positions of one partition key as if their sort keys were complete. */
-    public static byte[] fullOrder(byte[] sortKey, byte[] position) {
+    public static byte[] untruncatedOrderingKey(byte[] sortKey, byte[] position) {
         Output out = new Output(sortKey.length + 2 * DIGEST_BYTES);
         escape(out, sortKey);
         out.bytes(Arrays.copyOfRange(position, position.length - DIGEST_BYTES, position.length));
@@ -129,12 +131,12 @@ public final class StorageKeys {
     }
 
     /** The least bytes above all that begin with the prefix, or null if there are none. */
-    public static byte @Nullable [] above(byte[] prefix) {
+    public static byte @Nullable [] prefixEnd(byte[] prefix) {
         for (int last = prefix.length - 1; last >= 0; last--) {
             if (prefix[last] != (byte) 0xFF) {
-                byte[] above = Arrays.copyOf(prefix, last + 1);
-                above[last]++;
-                return above;
+                byte[] end = Arrays.copyOf(prefix, last + 1);
+                end[last]++;
+                return end;
             }
         }
         return null;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It is stored as a JSON object. {@code Table} is what {@code DescribeTable} returns. The other
  * fields are {@code Format}, {@code Revision}, {@code Id}, {@code IndexIds}, {@code Tags}, {@code
- * NextCount} and {@code TimeToLiveAttribute}, and those of {@link EchoedOptions}.
+ * NextCount} and {@code TimeToLiveAttribute}, and those of {@link NoOpTableOptions}.
  */
 public final class Table {
     private static final int FORMAT_0_3 = 1;
@@ -33,25 +33,25 @@ public final class Table {
 
     private final ObjectNode stored;
     private final String bucket;
-    private final List<KeyAttribute> keys;
+    private final List<KeyAttribute> keyAttributes;
     private final List<Index> indexes = new ArrayList<>();
 
     Table(ObjectNode stored) {
         this.stored = stored;
         this.bucket = StorageKeys.bucket(id());
-        this.keys = keysOf(description());
-        description().path(GLOBAL_INDEXES).forEach(index -> indexes.add(indexOf(index, true)));
-        description().path(LOCAL_INDEXES).forEach(index -> indexes.add(indexOf(index, false)));
-        stored.put("Format", newFeature() == null ? FORMAT_0_3 : FORMAT_0_4);
+        this.keyAttributes = parseKeys(description());
+        description().path(GLOBAL_INDEXES).forEach(index -> indexes.add(parseIndex(index, true)));
+        description().path(LOCAL_INDEXES).forEach(index -> indexes.add(parseIndex(index, false)));
+        stored.put("Format", featureRequiringUpgrade() == null ? FORMAT_0_3 : FORMAT_0_4);
     }
 
-    private List<KeyAttribute> keysOf(JsonNode owner) {
-        List<KeyAttribute> found = new ArrayList<>();
-        for (JsonNode element : owner.path("KeySchema")) {
+    private List<KeyAttribute> parseKeys(JsonNode tableOrIndex) {
+        List<KeyAttribute> attributes = new ArrayList<>();
+        for (JsonNode element : tableOrIndex.path("KeySchema")) {
             String name = element.path("AttributeName").asText();
             for (JsonNode definition : description().path("AttributeDefinitions")) {
                 if (definition.path("AttributeName").asText().equals(name)) {
-                    found.add(
+                    attributes.add(
                             new KeyAttribute(
                                     name,
                                     AttributeType.valueOf(
@@ -60,13 +60,13 @@ public final class Table {
                 }
             }
         }
-        return found;
+        return attributes;
     }
 
-    private Index indexOf(JsonNode index, boolean isGlobal) {
+    private Index parseIndex(JsonNode index, boolean isGlobal) {
         String name = index.path("IndexName").asText();
-        List<KeyAttribute> indexKeys = keysOf(index);
-        Set<String> projected = keyNamesWith(indexKeys);
+        List<KeyAttribute> indexKeys = parseKeys(index);
+        Set<String> projected = tableAndIndexKeyNames(indexKeys);
         index.at("/Projection/NonKeyAttributes")
                 .forEach(attribute -> projected.add(attribute.asText()));
         boolean projectsAll = index.at("/Projection/ProjectionType").asText().equals("ALL");
@@ -89,8 +89,8 @@ public final class Table {
     }
 
     /** Names a feature of this table that version 0.3.0 lacks, if there is one. */
-    public @Nullable String newFeature() {
-        if (stored.has(EchoedOptions.ENCRYPTION) || stored.has(EchoedOptions.RECOVERY)) {
+    public @Nullable String featureRequiringUpgrade() {
+        if (stored.has(NoOpTableOptions.ENCRYPTION) || stored.has(NoOpTableOptions.RECOVERY)) {
             return "an encryption or recovery option";
         }
         return indexes.stream().anyMatch(Index::isMultiAttribute)
@@ -103,7 +103,7 @@ public final class Table {
     }
 
     /** The next revision, made by editing a copy of the stored object. */
-    Table edited(Consumer<ObjectNode> edit) {
+    Table nextRevision(Consumer<ObjectNode> edit) {
         ObjectNode copy = stored.deepCopy().put("Revision", revision() + 1);
         edit.accept(copy);
         return new Table(copy);
@@ -136,12 +136,12 @@ public final class Table {
     }
 
     /** The wall-clock time before which no node starts to count the items. */
-    public long nextCountMillis() {
+    public long nextItemCountAtMillis() {
         return stored.path("NextCount").asLong();
     }
 
-    public Table withNextCount(long millis) {
-        return edited(copy -> copy.put("NextCount", millis));
+    public Table withNextItemCountAt(long millis) {
+        return nextRevision(copy -> copy.put("NextCount", millis));
     }
 
     @Nullable JsonNode option(String name) {
@@ -153,13 +153,13 @@ public final class Table {
     }
 
     /** The partition key, then the sort key if there is one. */
-    public List<KeyAttribute> keys() {
-        return keys;
+    public List<KeyAttribute> keyAttributes() {
+        return keyAttributes;
     }
 
     /** The names of the table's keys and of these. */
-    public Set<String> keyNamesWith(List<KeyAttribute> others) {
-        return Stream.concat(keys.stream(), others.stream())
+    public Set<String> tableAndIndexKeyNames(List<KeyAttribute> indexKeys) {
+        return Stream.concat(keyAttributes.stream(), indexKeys.stream())
                 .map(KeyAttribute::name)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -174,6 +174,6 @@ public final class Table {
 
     /** The storage key of an item whose key is valid. */
     public Key storageKey(Item item) {
-        return Key.of(bucket, StorageKeys.position(keys, keys, item));
+        return Key.of(bucket, StorageKeys.position(keyAttributes, keyAttributes, item));
     }
 }

@@ -56,12 +56,12 @@ public final class TableChanges {
     }
 
     private static ObjectNode addIndex(
-            ObjectNode stored, String list, JsonNode request, RandomGenerator random) {
+            ObjectNode stored, String indexListField, JsonNode request, RandomGenerator random) {
         ObjectNode table = stored.withObjectProperty("Table");
         String name = request.path("IndexName").asText();
         stored.withObjectProperty("IndexIds").put(name, random.nextLong());
         ObjectNode index =
-                table.withArrayProperty(list)
+                table.withArrayProperty(indexListField)
                         .addObject()
                         .put("IndexName", name)
                         .put("IndexArn", table.path("TableArn").asText() + "/index/" + name)
@@ -69,7 +69,7 @@ public final class TableChanges {
                         .put("IndexSizeBytes", 0);
         index.set("KeySchema", request.get("KeySchema"));
         index.set("Projection", request.get("Projection"));
-        if (list.equals(Table.GLOBAL_INDEXES)) {
+        if (indexListField.equals(Table.GLOBAL_INDEXES)) {
             TableSettings.applyToIndex(request, index.put("IndexStatus", "ACTIVE"), table);
         }
         return index;
@@ -88,7 +88,7 @@ public final class TableChanges {
                             + " or ReplicaUpdates is required");
         }
         Set<String> names = new HashSet<>();
-        int structural = 0;
+        int createsAndDeletes = 0;
         for (JsonNode update : request.path("GlobalSecondaryIndexUpdates")) {
             if (update.size() != 1) {
                 throw invalidParameter(
@@ -103,9 +103,9 @@ public final class TableChanges {
                                 + " simultaneously. Index: {}",
                         name);
             }
-            structural += update.has("Update") ? 0 : 1;
+            createsAndDeletes += update.has("Update") ? 0 : 1;
         }
-        if (structural > 1) {
+        if (createsAndDeletes > 1) {
             throw new DynamoException(
                     ErrorType.LIMIT_EXCEEDED,
                     "Subscriber limit exceeded: Only 1 online index can be created or"
@@ -115,7 +115,7 @@ public final class TableChanges {
 
     public static Table update(
             Table old, JsonNode request, long nowMillis, RandomGenerator random) {
-        return old.edited(stored -> {
+        return old.nextRevision(stored -> {
             ObjectNode table = stored.withObjectProperty("Table");
             TableSettings.applyToTable(request, table, seconds(nowMillis));
             for (JsonNode update : request.path("GlobalSecondaryIndexUpdates")) {
@@ -189,7 +189,7 @@ public final class TableChanges {
         Map<String, JsonNode> merged = new LinkedHashMap<>();
         for (JsonNode definition :
                 Stream.of(table, request)
-                        .flatMap(owner -> owner.path(DEFINITIONS).valueStream())
+                        .flatMap(source -> source.path(DEFINITIONS).valueStream())
                         .toList()) {
             String name = definition.path("AttributeName").asText();
             if (used.contains(name)
@@ -207,21 +207,22 @@ public final class TableChanges {
      * The description in the response to a change, which shows a removed index for the last time.
      */
     public static JsonNode describe(Table old, Table next) {
-        ObjectNode shown = next.description().deepCopy();
+        ObjectNode description = next.description().deepCopy();
         for (Index index : old.indexes()) {
             if (next.index(index.name()) == null) {
-                shown.withArrayProperty(Table.GLOBAL_INDEXES)
+                description
+                        .withArrayProperty(Table.GLOBAL_INDEXES)
                         .add(
                                 globalIndex(old.description(), index.name())
                                         .deepCopy()
                                         .put("IndexStatus", "DELETING"));
             }
         }
-        return shown;
+        return description;
     }
 
     public static Table activateIndexes(Table old) {
-        return old.edited(stored ->
+        return old.nextRevision(stored ->
                 stored.path("Table")
                         .path(Table.GLOBAL_INDEXES)
                         .forEach(index ->
@@ -236,7 +237,7 @@ public final class TableChanges {
                     "Resource cannot be deleted as it is currently protected against"
                             + " deletion. Disable deletion protection first.");
         }
-        return old.edited(
+        return old.nextRevision(
                 stored -> stored.withObjectProperty("Table").put("TableStatus", "DELETING"));
     }
 
@@ -250,21 +251,21 @@ public final class TableChanges {
         if (isEnabled == (current != null)) {
             throw validation("TimeToLive is already {}", isEnabled ? "enabled" : "disabled");
         }
-        return old.edited(
+        return old.nextRevision(
                 stored -> stored.put("TimeToLiveAttribute", isEnabled ? attribute : null));
     }
 
     public static Table tag(Table old, JsonNode tags) {
-        return old.edited(stored -> addTags(stored, tags));
+        return old.nextRevision(stored -> addTags(stored, tags));
     }
 
     public static Table untag(Table old, JsonNode keys) {
-        return old.edited(stored ->
+        return old.nextRevision(stored ->
                 keys.forEach(key -> stored.withObjectProperty("Tags").remove(key.asText())));
     }
 
     private static void addTags(ObjectNode stored, JsonNode tags) {
-        ObjectNode all = stored.withObjectProperty("Tags");
+        ObjectNode storedTags = stored.withObjectProperty("Tags");
         Set<String> keys = new HashSet<>();
         for (JsonNode tag : tags) {
             String key = tag.path("Key").asText();
@@ -272,9 +273,9 @@ public final class TableChanges {
                 throw validation(
                         "Duplicate Tag Keys provided as input: Duplicate Tag Key found {}", key);
             }
-            all.set(key, tag.get("Value"));
+            storedTags.set(key, tag.get("Value"));
         }
-        if (all.size() > MAX_TAGS) {
+        if (storedTags.size() > MAX_TAGS) {
             throw validation(
                     "Number of Tags exceed the current limit of {} for the provided ResourceArn",
                     MAX_TAGS);

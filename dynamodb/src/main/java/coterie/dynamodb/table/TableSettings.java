@@ -40,7 +40,7 @@ final class TableSettings {
                     "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when"
                             + " BillingMode is PAY_PER_REQUEST");
         }
-        if (!isOnDemand(table) && !hasUnits(request) && !hasUnits(table)) {
+        if (!isOnDemand(table) && !hasProvisionedUnits(request) && !hasProvisionedUnits(table)) {
             throw invalidParameter(
                     "{} be specified when BillingMode is PROVISIONED",
                     table.has(PROVISIONED)
@@ -69,16 +69,16 @@ final class TableSettings {
                             + " BillingMode is PAY_PER_REQUEST",
                     name);
         }
-        if (!isOnDemand(table) && !hasUnits(request) && !hasUnits(index)) {
+        if (!isOnDemand(table) && !hasProvisionedUnits(request) && !hasProvisionedUnits(index)) {
             throw invalidParameter("ProvisionedThroughput must be specified for index: {}", name);
         }
         applyThroughput(request, index, isOnDemand(table));
     }
 
     private static void applyThroughput(
-            JsonNode request, ObjectNode described, boolean isOnDemand) {
+            JsonNode request, ObjectNode description, boolean isOnDemand) {
         ObjectNode provisioned =
-                described.withObjectProperty(PROVISIONED).put("NumberOfDecreasesToday", 0);
+                description.withObjectProperty(PROVISIONED).put("NumberOfDecreasesToday", 0);
         for (String kind : List.of("ReadCapacityUnits", "WriteCapacityUnits")) {
             long units =
                     request.path(PROVISIONED).path(kind).asLong(provisioned.path(kind).asLong());
@@ -88,7 +88,7 @@ final class TableSettings {
             provisioned.put(kind, isOnDemand ? 0 : units);
         }
         // DynamoDB's defaults. Deployment tools wait for this status.
-        described.putIfAbsent(
+        description.putIfAbsent(
                 "WarmThroughput",
                 DynamoJson.object()
                         .put("ReadUnitsPerSecond", 12_000)
@@ -96,7 +96,7 @@ final class TableSettings {
                         .put("Status", "ACTIVE"));
         for (String setting : List.of(ON_DEMAND, "WarmThroughput")) {
             if (request.get(setting) instanceof ObjectNode values) {
-                described.withObjectProperty(setting).setAll(values);
+                description.withObjectProperty(setting).setAll(values);
             }
         }
         if (!isOnDemand && request.has(ON_DEMAND)) {
@@ -105,24 +105,25 @@ final class TableSettings {
         }
         // A maximum of -1 removes the limit.
         if (!isOnDemand
-                || described
+                || description
                         .withObjectProperty(ON_DEMAND)
                         .removeIf(units -> units.asLong() < 0)
                         .isEmpty()) {
-            described.remove(ON_DEMAND);
+            description.remove(ON_DEMAND);
         }
     }
 
     private static void checkThroughputChanges(JsonNode request, JsonNode table) {
-        JsonNode wanted = request.path(PROVISIONED);
+        JsonNode requested = request.path(PROVISIONED);
         if (request.size() == 2
-                && hasUnits(request)
-                && wanted.propertyStream()
+                && hasProvisionedUnits(request)
+                && requested
+                        .propertyStream()
                         .allMatch(units ->
                                 units.getValue().asLong()
                                         == table.path(PROVISIONED).path(units.getKey()).asLong())) {
-            JsonNode read = wanted.path("ReadCapacityUnits");
-            JsonNode write = wanted.path("WriteCapacityUnits");
+            JsonNode read = requested.path("ReadCapacityUnits");
+            JsonNode write = requested.path("WriteCapacityUnits");
             throw validation(
                     "The provisioned throughput for the table will not change. The requested"
                             + " value equals the current value. Current ReadCapacityUnits provisioned"
@@ -136,8 +137,8 @@ final class TableSettings {
         }
     }
 
-    private static boolean hasUnits(JsonNode owner) {
-        return owner.path(PROVISIONED).path("ReadCapacityUnits").asLong() > 0;
+    private static boolean hasProvisionedUnits(JsonNode settings) {
+        return settings.path(PROVISIONED).path("ReadCapacityUnits").asLong() > 0;
     }
 
     private static boolean isOnDemand(JsonNode table) {

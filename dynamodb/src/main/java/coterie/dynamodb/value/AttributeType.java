@@ -44,7 +44,7 @@ public enum AttributeType {
     }
 
     /** The type of a set's elements. */
-    public AttributeType element() {
+    public AttributeType elementType() {
         return this == SS ? S : this == NS ? N : B;
     }
 }

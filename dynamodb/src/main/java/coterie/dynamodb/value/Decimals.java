@@ -83,11 +83,12 @@ final class Decimals {
         }
         char[] digits = new char[digitCount(bytes)];
         for (int i = 0; i < digits.length; i++) {
-            digits[i] = (char) at(bytes, 2 + i);
+            digits[i] = (char) decodedByteAt(bytes, 2 + i);
         }
         BigDecimal magnitude =
                 new BigDecimal(digits)
-                        .scaleByPowerOfTen(at(bytes, 1) + MIN_EXPONENT - digits.length + 1);
+                        .scaleByPowerOfTen(
+                                decodedByteAt(bytes, 1) + MIN_EXPONENT - digits.length + 1);
         return bytes[0] == NEGATIVE ? magnitude.negate() : magnitude;
     }
 
@@ -97,7 +98,7 @@ final class Decimals {
         }
         int digits = digitCount(bytes);
         for (int i = 2; i < 2 + digits; i++) {
-            if (at(bytes, i) < '0' || at(bytes, i) > '9') {
+            if (decodedByteAt(bytes, i) < '0' || decodedByteAt(bytes, i) > '9') {
                 return false;
             }
         }
@@ -112,7 +113,7 @@ final class Decimals {
         if (bytes[0] == ZERO) {
             return 1;
         }
-        int padding = 1 - at(bytes, 1) % 2;
+        int padding = 1 - decodedByteAt(bytes, 1) % 2;
         return (bytes[0] == NEGATIVE ? 2 : 1) + Math.ceilDiv(padding + digitCount(bytes), 2);
     }
 
@@ -120,7 +121,7 @@ final class Decimals {
         return bytes.length - (bytes[0] == NEGATIVE ? 3 : 2);
     }
 
-    private static int at(byte[] bytes, int index) {
+    private static int decodedByteAt(byte[] bytes, int index) {
         return (bytes[0] == NEGATIVE ? ~bytes[index] : bytes[index]) & 0xFF;
     }
 }

@@ -30,9 +30,9 @@ public final class DynamoException extends CompletionException {
         this.fields = fields;
     }
 
-    /** A {@code ValidationException} with the message that {@link #fill} makes. */
+    /** A {@code ValidationException} with the message that {@link #formatMessage} makes. */
     public static DynamoException validation(String template, Object... arguments) {
-        return new DynamoException(ErrorType.VALIDATION, fill(template, arguments));
+        return new DynamoException(ErrorType.VALIDATION, formatMessage(template, arguments));
     }
 
     public static DynamoException invalidParameter(String template, Object... arguments) {
@@ -40,24 +40,24 @@ public final class DynamoException extends CompletionException {
     }
 
     public static DynamoException serialization(String template, Object... arguments) {
-        return new DynamoException(ErrorType.SERIALIZATION, fill(template, arguments));
+        return new DynamoException(ErrorType.SERIALIZATION, formatMessage(template, arguments));
     }
 
     /**
      * Replaces each pair of braces with an argument, shortened because it may be a client's input.
      */
-    public static String fill(String template, Object... arguments) {
+    public static String formatMessage(String template, Object... arguments) {
         StringBuilder message = new StringBuilder();
         int from = 0;
         for (Object argument : arguments) {
-            int at = template.indexOf("{}", from);
+            int placeholderIndex = template.indexOf("{}", from);
             String text = argument.toString();
-            message.append(template, from, at)
+            message.append(template, from, placeholderIndex)
                     .append(
                             text.length() > MAX_ARGUMENT_LENGTH
                                     ? text.substring(0, MAX_ARGUMENT_LENGTH) + "..."
                                     : text);
-            from = at + 2;
+            from = placeholderIndex + 2;
         }
         return message.append(template, from, template.length()).toString();
     }

@@ -49,10 +49,10 @@ public record Item(
     }
 
     /** The attributes that have these names. */
-    public Item only(Collection<String> names) {
-        SortedMap<String, AttributeValue> kept = new TreeMap<>();
-        names.forEach(name -> kept.computeIfAbsent(name, this::get));
-        return of(kept);
+    public Item select(Collection<String> names) {
+        SortedMap<String, AttributeValue> selected = new TreeMap<>();
+        names.forEach(name -> selected.computeIfAbsent(name, this::get));
+        return of(selected);
     }
 
     public long heapBytes() {

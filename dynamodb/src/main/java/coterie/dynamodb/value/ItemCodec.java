@@ -56,7 +56,7 @@ public final class ItemCodec {
 
     private static Item decode(Input in, int depth) throws MalformedException {
         SortedMap<String, AttributeValue> attributes = new TreeMap<>();
-        for (int left = in.count(3); left > 0; left--) {
+        for (int remaining = in.count(3); remaining > 0; remaining--) {
             attributes.put(in.text(), decodeValue(in, depth));
         }
         return Item.of(attributes);
@@ -73,14 +73,14 @@ public final class ItemCodec {
             case M -> new MapValue(decode(in, depth + 1));
             case SS, NS, BS -> {
                 SortedSet<Scalar> elements = new TreeSet<>();
-                for (int left = in.count(1); left > 0; left--) {
-                    elements.add(decodeScalar(in, type.element()));
+                for (int remaining = in.count(1); remaining > 0; remaining--) {
+                    elements.add(decodeScalar(in, type.elementType()));
                 }
                 yield new SetValue(type, elements);
             }
             case L -> {
                 List<AttributeValue> elements = new ArrayList<>();
-                for (int left = in.count(2); left > 0; left--) {
+                for (int remaining = in.count(2); remaining > 0; remaining--) {
                     elements.add(decodeValue(in, depth + 1));
                 }
                 yield ListValue.of(elements);

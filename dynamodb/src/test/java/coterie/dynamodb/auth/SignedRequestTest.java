@@ -22,7 +22,7 @@ class SignedRequestTest {
     private static final Instant NOW = Instant.parse("2026-01-02T03:04:05Z");
     private static final String SIGNATURE =
             "dd523f08bc40a7d78d29e81e95b3edf24856babeb9e2ff79ed364dfb579a8836";
-    private static final String WITHOUT_TARGET =
+    private static final String SIGNATURE_WITHOUT_TARGET =
             "9ce63d691ed5008fca25f5871a102e724a4003cb2d903605d9bb5be62925f56b";
     private static final List<String> HEADERS =
             List.of("host", "x-amz-date", "x-amz-target", "x-note");
@@ -82,7 +82,8 @@ class SignedRequestTest {
     @Test
     void aCorrectSignatureThatOmitsTheTargetIsRejected() {
         String request =
-                REQUEST.replace(";x-amz-target;x-note", "").replace(SIGNATURE, WITHOUT_TARGET);
+                REQUEST.replace(";x-amz-target;x-note", "")
+                        .replace(SIGNATURE, SIGNATURE_WITHOUT_TARGET);
 
         assertRejected(request, NOW, ErrorType.INCOMPLETE_SIGNATURE, "x-amz-target");
     }
@@ -100,20 +101,21 @@ class SignedRequestTest {
         "/dynamodb, /s3, INVALID_SIGNATURE, service",
         "aws4_, aws5_, INVALID_SIGNATURE, terminator"
     })
-    void aMalformedSignatureIsNamed(String from, String to, ErrorType type, String message) {
+    void malformedSignatureIsRejectedWithItsReason(
+            String from, String to, ErrorType type, String message) {
         assertRejected(REQUEST.replace(from, to), NOW, type, message);
     }
 
     @Test
     void theNumberOfSignedHeadersIsLimited() {
-        String most =
+        String maxHeaders =
                 IntStream.range(3, SignedRequest.MAX_SIGNED_HEADERS)
                         .mapToObj(i -> "h" + i)
                         .collect(Collectors.joining(";"));
 
-        assertThat(verify(REQUEST.replace("x-note", most), NOW, "dummy")).isFalse();
+        assertThat(verify(REQUEST.replace("x-note", maxHeaders), NOW, "dummy")).isFalse();
         assertRejected(
-                REQUEST.replace("x-note", most + ";h"),
+                REQUEST.replace("x-note", maxHeaders + ";h"),
                 NOW,
                 ErrorType.INCOMPLETE_SIGNATURE,
                 "at most");

@@ -22,22 +22,25 @@ class DynamoSimulationTest {
     private static void run(Seeds seeds) {
         List<String> violations = new ArrayList<>();
         Map<String, Integer> successes = new TreeMap<>();
-        Set<Event> seen = EnumSet.noneOf(Event.class);
-        Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
+        Set<Event> observedEvents = EnumSet.noneOf(Event.class);
+        Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
         for (long seed : seeds) {
-            List<DynamoPlot> plots = new ArrayList<>();
+            List<DynamoWorkload> workloads = new ArrayList<>();
             Simulation.Result result =
                     Simulation.runUntilHealing(
                             ExpirySimulationTest.scenario(seed),
                             (_, _, _) -> {},
                             script -> {
-                                plots.add(new DynamoPlot(script.cluster(), successes));
-                                plots.getFirst().start();
+                                workloads.add(new DynamoWorkload(script.cluster(), successes));
+                                workloads.getFirst().start();
                                 script.after(40_000, () -> {});
                             });
-            plots.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
-            seen.addAll(result.marks().keySet());
-            mishaps.addAll(result.mishaps());
+            workloads
+                    .getFirst()
+                    .finish()
+                    .forEach(violation -> violations.add("seed " + seed + ": " + violation));
+            observedEvents.addAll(result.eventCounts().keySet());
+            coverageEvents.addAll(result.coverageEvents());
         }
 
         assertThat(violations).isEmpty();
@@ -52,8 +55,8 @@ class DynamoSimulationTest {
                                 "Scan"))
                 .as("%s", successes)
                 .allMatch(kind -> successes.get(kind) > seeds.count());
-        assertThat(seen).contains(Event.REPLICA_MADE);
-        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
+        assertThat(observedEvents).contains(Event.REPLICA_TRANSFER_COMPLETED);
+        assertThat(coverageEvents).contains(CoverageEvent.DISK_ROLLED_BACK);
     }
 
     @Test
@@ -65,7 +68,7 @@ class DynamoSimulationTest {
     @Test
     @Tag("long")
     @Tag("strong-keys")
-    void theSameHoldsForManySeeds() {
-        run(Seeds.ofLongRun(LONG_SEEDS));
+    void linearizabilityAndAtomicityHoldForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
 }

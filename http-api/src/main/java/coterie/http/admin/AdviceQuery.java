@@ -16,29 +16,30 @@ import java.util.regex.Pattern;
 /** Parses the query parameters of {@code /v1/advice}. */
 final class AdviceQuery {
 
-    private static final Duration MAX_AFTER = Duration.ofMinutes(1);
+    private static final Duration MAX_READ_DELAY = Duration.ofMinutes(1);
     private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,9})?");
 
     private AdviceQuery() {}
 
-    static Advice.Goal wish(RequestTarget target, ClusterView cluster) {
-        Map<String, byte[]> given = target.parameters(Set.of("n", "after", "fresh", "reads"));
+    static Advice.Goal parseGoal(RequestTarget target, ClusterView cluster) {
+        Map<String, byte[]> parameters =
+                target.parseAllowedParameters(Set.of("n", "after", "fresh", "reads"));
         return new Advice.Goal(
-                ClusterRoutes.n(cluster, given.get("n"), BucketProperties.DEFAULT),
-                afterMillis(text(given, "after", "0ms")),
-                percent("fresh", text(given, "fresh", "99")),
-                percent("reads", text(given, "reads", "50")));
+                ClusterRoutes.parseN(cluster, parameters.get("n"), BucketProperties.DEFAULT),
+                parseReadDelayMillis(text(parameters, "after", "0ms")),
+                parsePercent("fresh", text(parameters, "fresh", "99")),
+                parsePercent("reads", text(parameters, "reads", "50")));
     }
 
-    private static String text(Map<String, byte[]> given, String name, String otherwise) {
-        byte[] value = given.get(name);
-        return value == null ? otherwise : new String(value, UTF_8);
+    private static String text(Map<String, byte[]> parameters, String name, String defaultValue) {
+        byte[] value = parameters.get(name);
+        return value == null ? defaultValue : new String(value, UTF_8);
     }
 
-    private static long afterMillis(String text) {
+    private static long parseReadDelayMillis(String text) {
         try {
-            Duration after = Quantities.time(text);
-            if (after.compareTo(MAX_AFTER) > 0) {
+            Duration after = Quantities.parseDuration(text);
+            if (after.compareTo(MAX_READ_DELAY) > 0) {
                 throw new IllegalArgumentException("is above 60s");
             }
             return after.toMillis();
@@ -48,7 +49,7 @@ final class AdviceQuery {
         }
     }
 
-    private static double percent(String name, String text) {
+    private static double parsePercent(String name, String text) {
         if (!DECIMAL.matcher(text).matches() || Double.parseDouble(text) > 100) {
             throw RequestRejectedException.badRequest(
                     "query parameter "

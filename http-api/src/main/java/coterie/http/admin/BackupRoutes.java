@@ -29,48 +29,49 @@ import java.util.function.BooleanSupplier;
 public final class BackupRoutes {
 
     private final BackupSource source;
-    private final Semaphore turn = new Semaphore(1);
-    private final AtomicLong lastSeconds = new AtomicLong();
+    private final Semaphore storagePermit = new Semaphore(1);
+    private final AtomicLong lastBackupEpochSeconds = new AtomicLong();
 
     public BackupRoutes(BackupSource source, Meters meters) {
         this.source = source;
         meters.gauge(
                 "coterie.backup.last.timestamp.seconds",
                 "When the last complete backup was sent; 0 if none since startup",
-                lastSeconds::get);
+                lastBackupEpochSeconds::get);
     }
 
-    public void horizon(HttpExchange exchange) {
-        exchange.json(200, source.horizon());
+    public void restoreConstraints(HttpExchange exchange) {
+        exchange.sendJson(200, source.restoreConstraints());
     }
 
     public void buckets(HttpExchange exchange) {
-        inTurn(
+        runExclusively(
                 exchange,
                 () -> {
                     BackupSource.Buckets buckets = source.buckets();
-                    return () -> exchange.json(200, buckets);
+                    return () -> exchange.sendJson(200, buckets);
                 });
     }
 
     public void backup(HttpExchange exchange) {
         HttpServerResponse response = exchange.request().response();
-        inTurn(
+        runExclusively(
                 exchange,
                 () -> {
-                    source.backUp(mustEnd ->
+                    source.backUp(shouldAbort ->
                             new BufferedOutputStream(
-                                    new Body(exchange, mustEnd), HttpExchange.PIECE_BYTES));
-                    lastSeconds.set(Instant.now().getEpochSecond());
+                                    new ResponseStream(exchange, shouldAbort),
+                                    HttpExchange.CHUNK_BYTES));
+                    lastBackupEpochSeconds.set(Instant.now().getEpochSecond());
                     return () -> {
                         var _ = response.end();
-                        exchange.finished(200);
+                        exchange.markFinished(200);
                     };
                 });
     }
 
-    private void inTurn(HttpExchange exchange, Callable<Runnable> work) {
-        if (!turn.tryAcquire()) {
+    private void runExclusively(HttpExchange exchange, Callable<Runnable> work) {
+        if (!storagePermit.tryAcquire()) {
             throw new RequestRejectedException(
                     Problem.of(ProblemCode.CONFLICT, "a backup of this node is in progress"));
         }
@@ -78,60 +79,60 @@ public final class BackupRoutes {
                 .daemon()
                 .name("backup")
                 .start(() -> {
-                    Runnable answer;
+                    Runnable respond;
                     try {
-                        answer = work.call();
+                        respond = work.call();
                     } catch (Exception e) {
-                        answer = () -> failed(exchange, e);
+                        respond = () -> onFailure(exchange, e);
                     } finally {
-                        turn.release();
+                        storagePermit.release();
                     }
-                    exchange.onLoop(answer);
+                    exchange.runOnEventLoop(respond);
                 });
     }
 
-    private static void failed(HttpExchange exchange, Exception e) {
+    private static void onFailure(HttpExchange exchange, Exception e) {
         if (e instanceof IOException
-                && (exchange.isOver() || !exchange.request().response().headWritten())) {
-            exchange.problem(Problem.notReady(String.valueOf(e.getMessage())));
+                && (exchange.isDone() || !exchange.request().response().headWritten())) {
+            exchange.sendProblem(Problem.notReady(String.valueOf(e.getMessage())));
         } else {
-            exchange.failed(e);
+            exchange.handleFailure(e);
         }
     }
 
     /**
      * A response body as a stream that blocks the writing thread until each piece has been sent.
      */
-    private static final class Body extends OutputStream {
+    private static final class ResponseStream extends OutputStream {
 
-        private static final long LOOK_MILLIS = 100;
+        private static final long POLL_MILLIS = 100;
 
         private final HttpExchange exchange;
-        private final BooleanSupplier mustEnd;
+        private final BooleanSupplier shouldAbort;
 
-        Body(HttpExchange exchange, BooleanSupplier mustEnd) {
+        ResponseStream(HttpExchange exchange, BooleanSupplier shouldAbort) {
             this.exchange = exchange;
-            this.mustEnd = mustEnd;
+            this.shouldAbort = shouldAbort;
         }
 
         @Override
-        public void write(int one) throws IOException {
-            write(new byte[] {(byte) one}, 0, 1);
+        public void write(int singleByte) throws IOException {
+            write(new byte[] {(byte) singleByte}, 0, 1);
         }
 
         @Override
         public void write(byte[] bytes, int from, int length) throws IOException {
-            Buffer piece = Buffer.buffer(length).appendBytes(bytes, from, length);
-            BlockingQueue<Boolean> left = new ArrayBlockingQueue<>(1);
-            exchange.onLoop(() -> send(piece, left));
+            Buffer chunk = Buffer.buffer(length).appendBytes(bytes, from, length);
+            BlockingQueue<Boolean> sendResult = new ArrayBlockingQueue<>(1);
+            exchange.runOnEventLoop(() -> send(chunk, sendResult));
             long deadline = System.nanoTime() + exchange.client().slowTimeout().toNanos();
             try {
-                while (!mustEnd.getAsBoolean() && System.nanoTime() - deadline < 0) {
-                    Boolean hasLeft = left.poll(LOOK_MILLIS, TimeUnit.MILLISECONDS);
-                    if (Objects.equals(hasLeft, true)) {
+                while (!shouldAbort.getAsBoolean() && System.nanoTime() - deadline < 0) {
+                    Boolean wasSent = sendResult.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                    if (Objects.equals(wasSent, true)) {
                         return;
                     }
-                    if (hasLeft != null) {
+                    if (wasSent != null) {
                         throw new IOException("the client disconnected");
                     }
                 }
@@ -142,21 +143,21 @@ public final class BackupRoutes {
                     "the backup was aborted: its client is too slow, or the node is stopping or needs the disk space");
         }
 
-        private void send(Buffer piece, Queue<Boolean> left) {
+        private void send(Buffer chunk, Queue<Boolean> sendResult) {
             HttpServerResponse response = exchange.request().response();
-            Problem loss = exchange.lostAccess();
-            if (loss != null) {
-                exchange.problem(loss);
+            Problem accessProblem = exchange.recheckAccess();
+            if (accessProblem != null) {
+                exchange.sendProblem(accessProblem);
             }
-            if (loss != null || exchange.isOver()) {
-                left.add(false);
+            if (accessProblem != null || exchange.isDone()) {
+                sendResult.add(false);
                 return;
             }
             if (!response.headWritten()) {
-                exchange.header(HttpHeaders.CONTENT_TYPE, "application/zip").head(200);
+                exchange.header(HttpHeaders.CONTENT_TYPE, "application/zip").prepareHeaders(200);
                 response.setChunked(true);
             }
-            response.write(piece).onComplete(sent -> left.add(sent.succeeded()));
+            response.write(chunk).onComplete(sent -> sendResult.add(sent.succeeded()));
         }
     }
 }

@@ -15,10 +15,10 @@ public interface BackupSource {
     interface Target {
 
         /**
-         * The backup begins. The stream is to fail soon once {@code mustEnd} holds, even while it
-         * waits.
+         * The backup begins. The stream is to fail soon once {@code shouldAbort} holds, even while
+         * it waits.
          */
-        OutputStream open(BooleanSupplier mustEnd);
+        OutputStream open(BooleanSupplier shouldAbort);
     }
 
     /**
@@ -29,7 +29,7 @@ public interface BackupSource {
      * @param collectedAtMillis an upper bound on when this node last purged a tombstone
      * @param collectedUpToMillis an upper bound on when it stored the newest purged tombstone
      */
-    record Horizon(
+    record RestoreConstraints(
             String cluster,
             String ring,
             boolean hasTokens,
@@ -44,5 +44,5 @@ public interface BackupSource {
 
     Buckets buckets() throws IOException;
 
-    Horizon horizon();
+    RestoreConstraints restoreConstraints();
 }

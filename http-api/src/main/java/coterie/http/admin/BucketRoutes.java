@@ -39,30 +39,30 @@ public final class BucketRoutes {
     /** The most bytes of a bucket's properties as they are sent. */
     public static final int MAX_BODY_BYTES = 4_096;
 
-    private static final String EARLIER_N = "Coterie-Earlier-N";
+    private static final String PREVIOUS_N_HEADER = "Coterie-Earlier-N";
     private static final String PATH = "/v1/buckets/";
-    private static final List<String> MEMBERS =
+    private static final List<String> FIELDS =
             List.of("n", "r", "w", "quorum", "conflict", "ttl", "changes");
-    private static final long MIN_CHANGES_MILLIS = 3_600_000;
+    private static final long MIN_FEED_RETENTION_MILLIS = 3_600_000;
 
     private final ClusterView cluster;
-    private final MetadataProposer proposals;
+    private final MetadataProposer proposer;
 
-    public BucketRoutes(ClusterView cluster, MetadataProposer proposals) {
+    public BucketRoutes(ClusterView cluster, MetadataProposer proposer) {
         this.cluster = cluster;
-        this.proposals = proposals;
+        this.proposer = proposer;
     }
 
     /** What is agreed on, as far as this node knows. */
     public void get(HttpExchange exchange, RequestTarget target) {
-        target.parameters(Set.of());
-        BucketProperties properties = cluster.agreed().bucket(bucket(target));
-        List<String> earlier =
+        target.parseAllowedParameters(Set.of());
+        BucketProperties properties = cluster.metadata().bucket(bucket(target));
+        List<String> earlierN =
                 properties.earlierN().values().stream().map(String::valueOf).toList();
-        if (!earlier.isEmpty()) {
-            exchange.header(EARLIER_N, String.join(", ", earlier));
+        if (!earlierN.isEmpty()) {
+            exchange.header(PREVIOUS_N_HEADER, String.join(", ", earlierN));
         }
-        exchange.json(200, document(properties));
+        exchange.sendJson(200, document(properties));
     }
 
     private static String bucket(RequestTarget target) {
@@ -72,41 +72,43 @@ public final class BucketRoutes {
     public static Map<String, Object> document(BucketProperties properties) {
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("n", properties.n());
-        document.put("r", count(properties.r()));
-        document.put("w", count(properties.w()));
-        document.put("quorum", Json.label(properties.kind()));
-        document.put("conflict", Json.label(properties.conflict()));
+        document.put("r", toJsonValue(properties.r()));
+        document.put("w", toJsonValue(properties.w()));
+        document.put("quorum", Json.enumLabel(properties.kind()));
+        document.put("conflict", Json.enumLabel(properties.conflict()));
         if (properties.ttlMillis() != 0) {
-            document.put("ttl", Quantities.timeText(properties.ttlMillis()));
+            document.put("ttl", Quantities.formatDuration(properties.ttlMillis()));
         }
         if (properties.changesMillis() != 0) {
-            document.put("changes", Quantities.timeText(properties.changesMillis()));
+            document.put("changes", Quantities.formatDuration(properties.changesMillis()));
         }
         return document;
     }
 
-    private static Object count(ReplicaCount count) {
+    private static Object toJsonValue(ReplicaCount count) {
         return switch (count) {
             case ReplicaCount.Exactly exactly -> exactly.value();
-            case ReplicaCount.Word word -> Json.label(word);
+            case ReplicaCount.Symbolic symbolic -> Json.enumLabel(symbolic);
         };
     }
 
     /** Has other properties agreed on. */
     public void put(HttpExchange exchange, RequestTarget target) {
-        boolean forgets = forgets(target);
+        boolean dropsEarlierN = dropsEarlierN(target);
         String bucket = bucket(target);
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body ->
-                        set(
+                        proposeProperties(
                                 exchange,
                                 new Command.SetBucket(
                                         bucket,
-                                        properties(Json.object(body), cluster.claimants()),
-                                        forgets),
+                                        parseProperties(
+                                                Json.parseObject(body),
+                                                cluster.eligibleOwnerCount()),
+                                        dropsEarlierN),
                                 timeoutNanos));
     }
 
@@ -114,13 +116,13 @@ public final class BucketRoutes {
      * Until the copies are agreed on there is nothing to forget, and a member may not know the
      * command.
      */
-    private boolean forgets(RequestTarget target) {
-        byte[] given = target.parameters(Set.of("forget")).get("forget");
-        if (given != null && !new String(given, UTF_8).equals("earlier-n")) {
+    private boolean dropsEarlierN(RequestTarget target) {
+        byte[] value = target.parseAllowedParameters(Set.of("forget")).get("forget");
+        if (value != null && !new String(value, UTF_8).equals("earlier-n")) {
             throw RequestRejectedException.badRequest(
-                    "forget is '" + new String(given, UTF_8) + "', but must be earlier-n");
+                    "forget is '" + new String(value, UTF_8) + "', but must be earlier-n");
         }
-        return given != null && cluster.agreed().supports(ClusterVersion.V0_2);
+        return value != null && cluster.metadata().supports(ClusterVersion.V0_2);
     }
 
     /**
@@ -128,87 +130,88 @@ public final class BucketRoutes {
      * the defaults instead.
      */
     public void delete(HttpExchange exchange, RequestTarget target) {
-        boolean forgets = forgets(target);
+        boolean dropsEarlierN = dropsEarlierN(target);
         String bucket = bucket(target);
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        VersionGate.requireForName(cluster, bucket);
-        boolean isSupported = proposals.allSupport(ClusterVersion.V0_3, List.of());
-        if (!isSupported && !cluster.agreed().buckets().containsKey(bucket)) {
+        VersionGate.requireBucketNameSupport(cluster, bucket);
+        boolean isSupported = proposer.allSupport(ClusterVersion.V0_3, List.of());
+        if (!isSupported && !cluster.metadata().buckets().containsKey(bucket)) {
             exchange.end(204);
             return;
         }
         Command command =
                 isSupported
-                        ? new Command.RemoveBucket(bucket, forgets)
-                        : new Command.SetBucket(bucket, BucketProperties.DEFAULT, forgets);
-        proposals.propose(exchange, command, timeoutNanos, "the bucket", _ -> exchange.end(204));
+                        ? new Command.RemoveBucket(bucket, dropsEarlierN)
+                        : new Command.SetBucket(bucket, BucketProperties.DEFAULT, dropsEarlierN);
+        proposer.propose(exchange, command, timeoutNanos, "the bucket", _ -> exchange.end(204));
     }
 
-    private void set(HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
-        VersionGate.requireForName(cluster, command.bucket());
-        if (command.properties().isExtended()) {
+    private void proposeProperties(
+            HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
+        VersionGate.requireBucketNameSupport(cluster, command.bucket());
+        if (command.properties().hasTtlOrFeed()) {
             VersionGate.require(
                     cluster,
                     ClusterVersion.V0_3,
                     command.properties().ttlMillis() != 0 ? "expiry" : "a change feed");
         }
-        proposals.propose(
+        proposer.propose(
                 exchange,
-                timed(command),
+                withClusterTime(command),
                 timeoutNanos,
                 "the bucket",
-                _ -> exchange.json(200, document(command.properties())));
+                _ -> exchange.sendJson(200, document(command.properties())));
     }
 
     /** Adds the cluster time, without which raising a feed's retention invalidates its cursors. */
-    private Command.SetBucket timed(Command.SetBucket set) {
-        long wanted = set.properties().changesMillis();
-        if (wanted == 0 || !cluster.agreed().supports(ClusterVersion.V0_4)) {
-            return set;
+    private Command.SetBucket withClusterTime(Command.SetBucket command) {
+        long newRetentionMillis = command.properties().changesMillis();
+        if (newRetentionMillis == 0 || !cluster.metadata().supports(ClusterVersion.V0_4)) {
+            return command;
         }
         long nowMillis = cluster.clusterMillis();
         if (nowMillis != Value.NO_TIME) {
             // After a step of the clocks, cursors go by the earlier of the two times.
             long cursorMillis = nowMillis - 1_000 * Math.abs(cluster.clockStatus().stepSeconds());
             return new Command.SetBucket(
-                    set.bucket(), set.properties(), set.forgets(), cursorMillis);
+                    command.bucket(), command.properties(), command.forgets(), cursorMillis);
         }
-        long before = cluster.agreed().bucket(set.bucket()).changesMillis();
-        if (before != 0 && before < wanted) {
+        long oldRetentionMillis = cluster.metadata().bucket(command.bucket()).changesMillis();
+        if (oldRetentionMillis != 0 && oldRetentionMillis < newRetentionMillis) {
             throw new RequestRejectedException(
                     Problem.notReady(
                             "raising changes needs cluster time, which this node has not received yet"));
         }
-        return set;
+        return command;
     }
 
     /** What is left out takes its default. */
-    public static BucketProperties properties(JsonNode document, int members) {
-        for (Map.Entry<String, JsonNode> member : document.properties()) {
-            if (!MEMBERS.contains(member.getKey())) {
+    public static BucketProperties parseProperties(JsonNode document, int memberCount) {
+        for (Map.Entry<String, JsonNode> field : document.properties()) {
+            if (!FIELDS.contains(field.getKey())) {
                 throw RequestRejectedException.badRequest(
                         "the body has '"
-                                + member.getKey()
+                                + field.getKey()
                                 + "', but a bucket has only the properties "
-                                + MEMBERS);
+                                + FIELDS);
             }
         }
         BucketProperties defaults = BucketProperties.DEFAULT;
         JsonNode n = document.get("n");
         if (n != null && !n.isInt()) {
-            throw wrong("n", n, "a number from 1 to " + StoredRecord.MAX_COPIES);
+            throw invalidField("n", n, "a number from 1 to " + StoredRecord.MAX_REPLICA_COUNT);
         }
         int replicas = n == null ? defaults.n() : n.intValue();
-        ReplicaCount r = count(document, "r", defaults.r());
-        ReplicaCount w = count(document, "w", defaults.w());
+        ReplicaCount r = parseReplicaCount(document, "r", defaults.r());
+        ReplicaCount w = parseReplicaCount(document, "w", defaults.w());
         Quorum.Kind kind =
-                choice(
+                parseChoice(
                         document,
                         "quorum",
                         defaults.kind(),
                         List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT));
         Conflict conflict =
-                choice(
+                parseChoice(
                         document,
                         "conflict",
                         defaults.conflict(),
@@ -219,68 +222,74 @@ public final class BucketRoutes {
                         ? 0
                         : Expiry.parseTtl(
                                 "ttl", ttl.isTextual() ? ttl.textValue() : ttl.toString());
-        long changesMillis = changesMillis(document.get("changes"));
+        long feedRetentionMillis = parseFeedRetentionMillis(document.get("changes"));
         try {
             // The id is ignored if the bucket's feed continues.
             return new BucketProperties(replicas, r, w, kind, conflict)
                     .withTtl(ttlMillis)
-                    .withFeed(changesMillis, ThreadLocalRandom.current().nextLong() | 1);
+                    .withFeed(feedRetentionMillis, ThreadLocalRandom.current().nextLong() | 1);
         } catch (IllegalArgumentException e) {
             throw new RequestRejectedException(
                     Problem.invalidQuorum(
-                            String.valueOf(e.getMessage()), replicas, count(r), count(w), members));
+                            String.valueOf(e.getMessage()),
+                            replicas,
+                            toJsonValue(r),
+                            toJsonValue(w),
+                            memberCount));
         }
     }
 
-    private static long changesMillis(@Nullable JsonNode given) {
-        if (given == null || "none".equals(given.textValue())) {
+    private static long parseFeedRetentionMillis(@Nullable JsonNode value) {
+        if (value == null || "none".equals(value.textValue())) {
             return 0;
         }
         long millis;
         try {
-            millis = Quantities.time(given.asText()).toMillis();
+            millis = Quantities.parseDuration(value.asText()).toMillis();
         } catch (IllegalArgumentException _) {
             millis = 0;
         }
-        if (millis < MIN_CHANGES_MILLIS || millis > BucketProperties.MAX_CHANGES_MILLIS) {
-            throw wrong("changes", given, "a duration from 1h to 90d, such as 7d, or none");
+        if (millis < MIN_FEED_RETENTION_MILLIS || millis > BucketProperties.MAX_CHANGES_MILLIS) {
+            throw invalidField("changes", value, "a duration from 1h to 90d, such as 7d, or none");
         }
         return millis;
     }
 
-    private static ReplicaCount count(JsonNode document, String name, ReplicaCount standard) {
-        JsonNode given = document.get(name);
-        if (given == null) {
-            return standard;
+    private static ReplicaCount parseReplicaCount(
+            JsonNode document, String name, ReplicaCount defaultValue) {
+        JsonNode value = document.get(name);
+        if (value == null) {
+            return defaultValue;
         }
-        if (given.isInt()) {
-            return new ReplicaCount.Exactly(given.intValue());
+        if (value.isInt()) {
+            return new ReplicaCount.Exactly(value.intValue());
         }
-        for (ReplicaCount.Word word : ReplicaCount.Word.values()) {
-            if (given.isTextual() && given.textValue().equals(count(word))) {
-                return word;
+        for (ReplicaCount.Symbolic symbolic : ReplicaCount.Symbolic.values()) {
+            if (value.isTextual() && value.textValue().equals(toJsonValue(symbolic))) {
+                return symbolic;
             }
         }
-        throw wrong(name, given, "a number from 1 to n, one, quorum or all");
+        throw invalidField(name, value, "a number from 1 to n, one, quorum or all");
     }
 
-    private static <E extends Enum<E>> E choice(
-            JsonNode document, String name, E standard, List<E> choices) {
-        JsonNode given = document.get(name);
-        if (given == null) {
-            return standard;
+    private static <E extends Enum<E>> E parseChoice(
+            JsonNode document, String name, E defaultValue, List<E> choices) {
+        JsonNode value = document.get(name);
+        if (value == null) {
+            return defaultValue;
         }
         for (E choice : choices) {
-            if (given.isTextual() && given.textValue().equals(Json.label(choice))) {
+            if (value.isTextual() && value.textValue().equals(Json.enumLabel(choice))) {
                 return choice;
             }
         }
-        List<String> allowed = choices.stream().map(Json::label).toList();
-        throw wrong(name, given, String.join(" or ", allowed));
+        List<String> allowed = choices.stream().map(Json::enumLabel).toList();
+        throw invalidField(name, value, String.join(" or ", allowed));
     }
 
-    private static RequestRejectedException wrong(String name, JsonNode given, String allowed) {
+    private static RequestRejectedException invalidField(
+            String name, JsonNode value, String allowed) {
         return RequestRejectedException.badRequest(
-                name + " is " + given + ", but must be " + allowed);
+                name + " is " + value + ", but must be " + allowed);
     }
 }

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 public final class ChangeProgress {
 
     private final ClusterView cluster;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private @Nullable StepProgress latest;
 
     /**
-     * @param nanos a clock that never goes back
+     * @param nanoClock a clock that never goes back
      */
-    public ChangeProgress(ClusterView cluster, LongSupplier nanos) {
+    public ChangeProgress(ClusterView cluster, LongSupplier nanoClock) {
         this.cluster = cluster;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
     }
 
     /** A ring change in progress, and the known progress of its current step. */
@@ -38,79 +38,80 @@ public final class ChangeProgress {
 
     /** What is in progress, how far it is, and for whom it waits; or null. */
     ChangeDocument.@Nullable InProgress change() {
-        ActiveChange now = inProgress();
-        if (now == null) {
+        ActiveChange active = activeChange();
+        if (active == null) {
             return null;
         }
-        boolean isCancelled = now.change().isCancelled();
+        boolean isCancelled = active.change().isCancelled();
         return new ChangeDocument.InProgress(
-                ChangeDocument.of(now.change().change()),
-                RingPlan.step(now.membership()),
+                ChangeDocument.of(active.change().change()),
+                RingPlan.step(active.membership()),
                 isCancelled,
-                isCancelled ? null : now.step().document(nanos.getAsLong()),
-                waitsFor(now.step()));
+                isCancelled ? null : active.step().document(nanoClock.getAsLong()),
+                blockers(active.step()));
     }
 
     /** As far as the one that leads has told; it does not go back within a step. */
-    private synchronized @Nullable ActiveChange inProgress() {
-        Membership membership = cluster.agreed().membership();
-        PendingRingChange change = membership.undertaking();
+    private synchronized @Nullable ActiveChange activeChange() {
+        Membership membership = cluster.metadata().membership();
+        PendingRingChange change = membership.pendingChange();
         if (change == null) {
             return null;
         }
         StepProgress step = latest;
         if (step == null || !step.epoch().equals(membership.epoch())) {
-            step = StepProgress.begun(membership, change);
+            step = StepProgress.initial(membership, change);
         }
-        TransferStatus told = cluster.progress();
-        if (told != null && told.epoch().equals(membership.epoch())) {
-            step = step.with(told, nanos.getAsLong());
+        TransferStatus reported = cluster.ringChangeProgress();
+        if (reported != null && reported.epoch().equals(membership.epoch())) {
+            step = step.withReport(reported, nanoClock.getAsLong());
         }
         latest = step;
         return new ActiveChange(membership, change, step);
     }
 
     /** Those without whom the step does not end, of whom this node hears nothing. */
-    private List<ChangeDocument.Blocker> waitsFor(StepProgress step) {
-        List<ChangeDocument.Blocker> silent = new ArrayList<>();
-        step.waitsFor()
-                .forEach((member, need) -> {
+    private List<ChangeDocument.Blocker> blockers(StepProgress step) {
+        List<ChangeDocument.Blocker> blockers = new ArrayList<>();
+        step.pendingDependencies()
+                .forEach((member, dependency) -> {
                     if (!member.equals(cluster.self()) && !cluster.isReachable(member)) {
-                        String to = Json.label(need);
-                        long seconds = TimeUnit.NANOSECONDS.toSeconds(cluster.silentNanos(member));
-                        silent.add(new ChangeDocument.Blocker(member.value(), to, seconds));
+                        String reason = Json.enumLabel(dependency);
+                        long seconds =
+                                TimeUnit.NANOSECONDS.toSeconds(cluster.unreachableNanos(member));
+                        blockers.add(new ChangeDocument.Blocker(member.value(), reason, seconds));
                     }
                 });
-        return silent;
+        return blockers;
     }
 
     /** Something of the step that is in progress, or 0 where none is. */
-    private int ofStep(ToIntFunction<StepProgress> number) {
-        ActiveChange now = inProgress();
-        return now == null ? 0 : number.applyAsInt(now.step());
+    private int stepMetric(ToIntFunction<StepProgress> metric) {
+        ActiveChange active = activeChange();
+        return active == null ? 0 : metric.applyAsInt(active.step());
     }
 
-    private TransferStatus told() {
-        TransferStatus told = cluster.progress();
-        return told == null ? TransferStatus.idle(cluster.topology().epoch()) : told;
+    private TransferStatus reportedProgress() {
+        TransferStatus reported = cluster.ringChangeProgress();
+        return reported == null ? TransferStatus.idle(cluster.topology().epoch()) : reported;
     }
 
     /** What is being copied now. */
     List<ClusterDocument.Transfer> transfers() {
-        return told().running().stream().map(ChangeProgress::transfer).toList();
+        return reportedProgress().running().stream().map(ChangeProgress::transfer).toList();
     }
 
-    private static ClusterDocument.Transfer transfer(TransferStatus.Running running) {
+    private static ClusterDocument.Transfer transfer(TransferStatus.RunningTransfer running) {
         return new ClusterDocument.Transfer(
                 running.partition().value(),
                 running.from().value(),
                 running.to().value(),
-                running.keysSent(),
+                running.keysTransferred(),
                 running.keysTotal());
     }
 
     /** Shows it as metrics. */
-    public void show(Meters meters) {
+    public void registerMetrics(Meters meters) {
         meters.gauge(
                 "coterie.epoch",
                 "The epoch of the ring that this node uses",
@@ -118,44 +119,44 @@ public final class ChangeProgress {
         meters.gauge(
                 "coterie.change.under.way",
                 "1 while the ring changes",
-                () -> cluster.agreed().membership().undertaking() == null ? 0 : 1);
+                () -> cluster.metadata().membership().pendingChange() == null ? 0 : 1);
         meters.gauge(
                 "coterie.change.copies.left",
                 "Replicas in the cluster that remain to be copied and verified",
-                () -> ofStep(StepProgress::copiesLeft));
+                () -> stepMetric(StepProgress::copiesLeft));
         meters.gauge(
                 "coterie.change.waits.for",
                 "Unreachable members that block the ring change",
-                () -> ofStep(step -> waitsFor(step).size()));
+                () -> stepMetric(step -> blockers(step).size()));
         meters.gauge(
                 "coterie.change.handovers.left",
                 "Partitions that remain to be handed over",
-                () -> told().handoversLeft());
+                () -> reportedProgress().handoversLeft());
         meters.gauge(
                 "coterie.change.drops.left",
                 "Partitions that former replicas have yet to delete",
-                () -> told().dropsLeft());
+                () -> reportedProgress().dropsLeft());
         meters.gauge(
                 "coterie.change.keys",
                 "Keys copied since the change began",
-                () -> told().keysDone());
+                () -> reportedProgress().keysFetched());
         meters.gauge(
                 "coterie.change.bytes",
                 "Bytes copied since the change began",
-                () -> told().bytesDone());
+                () -> reportedProgress().bytesFetched());
         meters.gauge(
                 "coterie.transfers.running",
                 "Partitions that are being copied now",
-                () -> told().running().size());
+                () -> reportedProgress().running().size());
         for (MemberState state : MemberState.values()) {
             meters.gauge(
                     "coterie.members",
                     "Members, by state",
                     () ->
                             Collections.frequency(
-                                    cluster.agreed().membership().states().values(), state),
+                                    cluster.metadata().membership().states().values(), state),
                     "state",
-                    Json.label(state));
+                    Json.enumLabel(state));
         }
     }
 }

@@ -44,28 +44,28 @@ public record ClusterRoutes(
     /** The members, and how this node sees them. */
     public void status(HttpExchange exchange) {
         Ring ring = cluster.ring();
-        ClusterId own = cluster.agreed().id();
+        ClusterId metadataId = cluster.metadata().id();
         MetadataLogView metadataLog = changes.metadataLog();
         NodeId leader = metadataLog.leader();
-        Membership membership = cluster.agreed().membership();
+        Membership membership = cluster.metadata().membership();
         ClusterDocument document =
                 new ClusterDocument(
-                        (own == null ? clusterId : own).value(),
+                        (metadataId == null ? clusterId : metadataId).value(),
                         ring.epoch().value(),
                         ring.partitioner().partitions(),
                         leader == null ? null : leader.value(),
                         members(ring, membership, metadataLog),
                         progress.change(),
-                        names(membership.dropping().keySet()),
+                        names(membership.pendingDrops().keySet()),
                         progress.transfers());
-        exchange.json(200, document);
+        exchange.sendJson(200, document);
     }
 
     /** All of them, those that come or go among them. */
     private List<ClusterDocument.Member> members(
             Ring ring, Membership membership, MetadataLogView metadataLog) {
-        Map<NodeId, Integer> owned = new TreeMap<>();
-        ring.owners().forEach(owner -> owned.merge(owner, 1, Integer::sum));
+        Map<NodeId, Integer> partitionCounts = new TreeMap<>();
+        ring.owners().forEach(owner -> partitionCounts.merge(owner, 1, Integer::sum));
         List<ClusterDocument.Member> members = new ArrayList<>();
         membership
                 .states()
@@ -78,42 +78,45 @@ public record ClusterRoutes(
                                     addresses.peer(id),
                                     member == null ? null : zone(member),
                                     member == null ? null : member.weight(),
-                                    Json.label(state),
+                                    Json.enumLabel(state),
                                     metadataLog.voters().contains(id),
                                     id.equals(cluster.self()) || cluster.isReachable(id),
-                                    owned.getOrDefault(id, 0)));
+                                    partitionCounts.getOrDefault(id, 0)));
                 });
         return members;
     }
 
     /** A founder's zone is its own affair until the members agree on another. */
     private String zone(Member member) {
-        boolean isOwn =
+        boolean usesLocalZone =
                 member.id().equals(cluster.self()) && member.zone().equals(Member.DEFAULT_ZONE);
-        return isOwn ? addresses.ownZone() : member.zone();
+        return usesLocalZone ? addresses.localZone() : member.zone();
     }
 
     /** Every partition's primaries under the default N. */
     public void ring(HttpExchange exchange) {
         Topology topology = cluster.topology();
-        Ring ring = topology.reads();
-        int n = Math.min(BucketProperties.DEFAULT.n(), cluster.claimants());
+        Ring ring = topology.readRing();
+        int n = Math.min(BucketProperties.DEFAULT.n(), cluster.eligibleOwnerCount());
         List<RingDocument.Partition> partitions = new ArrayList<>();
         for (PartitionId partition : ring.partitioner().all()) {
-            List<PreferenceList> lists = topology.writeLists(partition, n);
+            List<PreferenceList> preferenceLists = topology.writePreferenceLists(partition, n);
             partitions.add(
                     new RingDocument.Partition(
                             partition.value(),
                             names(ring.preferenceList(partition, n).primaries()),
-                            lists.size() > 1 ? names(lists.getLast().primaries()) : List.of()));
+                            preferenceLists.size() > 1
+                                    ? names(preferenceLists.getLast().primaries())
+                                    : List.of()));
         }
-        exchange.json(
+        exchange.sendJson(
                 200, new RingDocument(ring.epoch().value(), n, progress.change(), partitions));
     }
 
     /** Who holds a key. */
     public void preferenceList(HttpExchange exchange, RequestTarget target) {
-        Map<String, byte[]> parameters = target.parameters(Set.of("bucket", "key", "n"));
+        Map<String, byte[]> parameters =
+                target.parseAllowedParameters(Set.of("bucket", "key", "n"));
         String bucketText = new String(required(parameters, "bucket"), StandardCharsets.UTF_8);
         String bucket = KeyPath.bucket(bucketText, 0, bucketText.length());
         byte[] keyBytes = required(parameters, "key");
@@ -130,8 +133,8 @@ public record ClusterRoutes(
         PreferenceList list =
                 ring.preferenceList(
                         partition,
-                        n(cluster, parameters.get("n"), cluster.agreed().bucket(bucket)));
-        exchange.json(
+                        parseN(cluster, parameters.get("n"), cluster.metadata().bucket(bucket)));
+        exchange.sendJson(
                 200,
                 new RingDocument.Replicas(
                         ring.epoch().value(),
@@ -149,31 +152,31 @@ public record ClusterRoutes(
     }
 
     /** The N that a query names, or else the default. */
-    static int n(ClusterView cluster, byte @Nullable [] text, BucketProperties defaults) {
-        int members = cluster.claimants();
+    static int parseN(ClusterView cluster, byte @Nullable [] text, BucketProperties defaults) {
+        int members = cluster.eligibleOwnerCount();
         if (text == null) {
             return Math.min(defaults.n(), members);
         }
-        String given = new String(text, StandardCharsets.UTF_8);
-        int n = Numbers.positive(given);
+        String value = new String(text, StandardCharsets.UTF_8);
+        int n = Numbers.parseNonNegative(value);
         if (n < 0) {
             throw RequestRejectedException.badRequest(
-                    "query parameter n is '" + given + "', but must be a number");
+                    "query parameter n is '" + value + "', but must be a number");
         }
-        int most = Math.min(members, StoredRecord.MAX_COPIES);
-        if (n < 1 || n > most) {
+        int maxN = Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
+        if (n < 1 || n > maxN) {
             throw new RequestRejectedException(
                     Problem.invalidQuorum(
                             "n is "
-                                    + given
+                                    + value
                                     + ", but must be from 1 to "
-                                    + most
+                                    + maxN
                                     + " (the number of members is "
                                     + members
                                     + ")",
-                            new BigInteger(given),
-                            defaults.r().of(Math.clamp(n, 1, most)),
-                            defaults.w().of(Math.clamp(n, 1, most)),
+                            new BigInteger(value),
+                            defaults.r().resolve(Math.clamp(n, 1, maxN)),
+                            defaults.w().resolve(Math.clamp(n, 1, maxN)),
                             members));
         }
         return n;

@@ -18,21 +18,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConsoleRoutes {
 
-    private static final String OWN_FILES_ALONE =
+    private static final String CONTENT_SECURITY_POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
                     + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 
-    private static final Pattern TAKES_GZIP =
+    private static final Pattern ACCEPTS_GZIP =
             Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
 
     private ConsoleRoutes() {}
 
     public static void file(HttpExchange exchange, RequestTarget target) {
-        target.parameters(Set.of());
+        target.parseAllowedParameters(Set.of());
         String path = target.path();
         String name =
-                path.equals("/") ? ConsoleFile.PAGE : path.substring(path.lastIndexOf('/') + 1);
-        exchange.afterBlocking(() -> ConsoleFile.named(name), file -> send(exchange, path, file));
+                path.equals("/")
+                        ? ConsoleFile.INDEX_PAGE
+                        : path.substring(path.lastIndexOf('/') + 1);
+        exchange.runBlocking(() -> ConsoleFile.named(name), file -> send(exchange, path, file));
     }
 
     private static void send(HttpExchange exchange, String path, @Nullable ConsoleFile file) {
@@ -40,19 +42,19 @@ public final class ConsoleRoutes {
             throw new RequestRejectedException(
                     Problem.notFound("the console has no file '" + path + "'"));
         }
-        String encodings = HeaderValues.listed(exchange, HttpHeaders.ACCEPT_ENCODING);
-        boolean packs = encodings != null && TAKES_GZIP.matcher(encodings).find();
-        String tag = "\"" + file.digest() + (packs ? "-gzip\"" : "\"");
-        exchange.tag(tag)
+        String encodings = HeaderValues.joinedValues(exchange, HttpHeaders.ACCEPT_ENCODING);
+        boolean useGzip = encodings != null && ACCEPTS_GZIP.matcher(encodings).find();
+        String etag = "\"" + file.digest() + (useGzip ? "-gzip\"" : "\"");
+        exchange.entityTag(etag)
                 .header(HttpHeaders.VARY, HttpHeaders.ACCEPT_ENCODING)
-                .header(BrowserGuard.POLICY, OWN_FILES_ALONE);
-        if (HeaderValues.isKnown(exchange, tag)) {
+                .header(BrowserGuard.CONTENT_SECURITY_POLICY, CONTENT_SECURITY_POLICY);
+        if (HeaderValues.matchesIfNoneMatch(exchange, etag)) {
             exchange.end(304);
-        } else if (packs) {
+        } else if (useGzip) {
             exchange.header(HttpHeaders.CONTENT_ENCODING, "gzip")
-                    .end(200, file.contentType(), file.packed());
+                    .end(200, file.contentType(), file.gzipped());
         } else {
-            exchange.end(200, file.contentType(), file.plain());
+            exchange.end(200, file.contentType(), file.uncompressed());
         }
     }
 }

@@ -2,7 +2,7 @@ package coterie.http.admin;
 
 import coterie.replication.membership.ClusterView;
 import coterie.ring.NodeId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -38,21 +38,21 @@ final class HintGauges {
     /** Shows what is so now, until the next time. */
     synchronized void refresh() {
         long now = status.wallMillis();
-        SortedMap<NodeId, HintCount> counts = new TreeMap<>();
-        for (NodeId member : cluster.agreed().membership().states().keySet()) {
-            counts.put(member, new HintCount(member, 0, 0, now));
+        SortedMap<NodeId, HintBacklog> counts = new TreeMap<>();
+        for (NodeId member : cluster.metadata().membership().states().keySet()) {
+            counts.put(member, new HintBacklog(member, 0, 0, now));
         }
         counts.remove(cluster.self());
         status.hints().forEach(count -> counts.put(count.target(), count));
-        show(hints, counts, HintCount::hints);
-        show(bytes, counts, HintCount::bytes);
-        show(ages, counts, count -> RepairRoutes.ageSeconds(count, now));
+        publish(hints, counts, HintBacklog::hints);
+        publish(bytes, counts, HintBacklog::bytes);
+        publish(ages, counts, count -> RepairRoutes.ageSeconds(count, now));
     }
 
-    private static void show(
+    private static void publish(
             MultiGauge gauge,
-            SortedMap<NodeId, HintCount> counts,
-            ToLongFunction<HintCount> value) {
+            SortedMap<NodeId, HintBacklog> counts,
+            ToLongFunction<HintBacklog> value) {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         counts.forEach((target, count) ->
                 rows.add(

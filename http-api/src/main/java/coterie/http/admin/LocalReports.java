@@ -30,12 +30,12 @@ public record LocalReports(
         ClusterView cluster,
         NodeStatus status,
         RepairStatus repairStatus,
-        StrongKeys strong,
+        StrongKeys strongKeys,
         BackupSource backups,
         Supplier<List<WriteSample>> samples,
         ReadinessGate gate,
         RequestMeter meter,
-        RepairRoutes repair) {
+        RepairRoutes repairRoutes) {
 
     static final MemberReports.Topic<BucketNames> BUCKETS =
             new MemberReports.Topic<>("buckets", BucketNames.class);
@@ -48,14 +48,14 @@ public record LocalReports(
     /** The buckets in which a node has keys. */
     record BucketNames(List<String> ordinary, List<String> strong, boolean complete) {}
 
-    public void offerTo(MemberReports reports) {
-        reports.offer(
+    public void registerWith(MemberReports reports) {
+        reports.register(
                 TrafficReport.TOPIC,
-                () -> CompletableFuture.completedFuture(meter.load(status.uptime())));
-        reports.offer(SafetyReport.TOPIC, this::safety);
-        reports.offer(StorageReport.TOPIC, this::storage);
-        reports.offer(SAMPLES, () -> onWorker(() -> samples.get().toArray(WriteSample[]::new)));
-        reports.offer(BUCKETS, () -> onWorker(this::buckets));
+                () -> CompletableFuture.completedFuture(meter.trafficReport(status.uptime())));
+        reports.register(SafetyReport.TOPIC, this::safety);
+        reports.register(StorageReport.TOPIC, this::storage);
+        reports.register(SAMPLES, () -> onWorker(() -> samples.get().toArray(WriteSample[]::new)));
+        reports.register(BUCKETS, () -> onWorker(this::buckets));
     }
 
     private <T> CompletableFuture<T> onWorker(Callable<T> work) {
@@ -63,11 +63,11 @@ public record LocalReports(
     }
 
     private BucketNames buckets() throws IOException {
-        BackupSource.Buckets all = backups.buckets();
+        BackupSource.Buckets buckets = backups.buckets();
         return new BucketNames(
-                all.ordinary().stream().limit(MAX_BUCKETS).toList(),
-                all.strong().stream().limit(MAX_BUCKETS).toList(),
-                Math.max(all.ordinary().size(), all.strong().size()) <= MAX_BUCKETS);
+                buckets.ordinary().stream().limit(MAX_BUCKETS).toList(),
+                buckets.strong().stream().limit(MAX_BUCKETS).toList(),
+                Math.max(buckets.ordinary().size(), buckets.strong().size()) <= MAX_BUCKETS);
     }
 
     private CompletableFuture<StorageReport> storage() {
@@ -82,20 +82,23 @@ public record LocalReports(
 
     private CompletableFuture<SafetyReport> safety() {
         CompletableFuture<List<StorageStatistics>> storage = new CompletableFuture<>();
-        CompletableFuture<RepairStatus.Comparisons> comparisons = new CompletableFuture<>();
+        CompletableFuture<RepairStatus.RepairState> repairState = new CompletableFuture<>();
         status.storage(storage::complete);
-        repairStatus.comparisons(comparisons::complete);
-        return storage.thenCombine(comparisons, this::safety);
+        repairStatus.collectRepairState(repairState::complete);
+        return storage.thenCombine(repairState, this::safety);
     }
 
     private SafetyReport safety(
-            List<StorageStatistics> storage, RepairStatus.Comparisons comparisons) {
-        Map<Integer, Long> compared = new TreeMap<>();
-        comparisons
-                .exchanges()
-                .forEach(one ->
-                        compared.merge(one.partition().value(), one.verifiedAtMillis(), Math::min));
-        compared.values().removeIf(millis -> millis == 0);
+            List<StorageStatistics> storage, RepairStatus.RepairState repairState) {
+        Map<Integer, Long> verifiedAtMillis = new TreeMap<>();
+        repairState
+                .sessions()
+                .forEach(session ->
+                        verifiedAtMillis.merge(
+                                session.partition().value(),
+                                session.verifiedAtMillis(),
+                                Math::min));
+        verifiedAtMillis.values().removeIf(millis -> millis == 0);
         ShardMap shards = new ShardMap(storage.size());
         Set<Integer> stopped =
                 cluster.ring().partitioner().all().stream()
@@ -107,12 +110,12 @@ public record LocalReports(
                 storage.stream().anyMatch(StorageStatistics::full),
                 stopped,
                 storage.stream().mapToLong(StorageStatistics::divergedUpdates).sum(),
-                repair.targets(),
-                repair.unverifiedByMember(),
-                compared,
+                repairRoutes.hintTargets(),
+                repairRoutes.unverifiedByMember(),
+                verifiedAtMillis,
                 repairStatus.antiEntropy(),
-                strong.strongStatus(),
-                cluster.awaitedMembers().stream().map(NodeId::value).toList(),
+                strongKeys.strongStatus(),
+                cluster.membersAwaitedForRollbackCheck().stream().map(NodeId::value).toList(),
                 cluster.clockStatus());
     }
 }

@@ -13,7 +13,7 @@ public interface MemberAddresses {
      * What this node shares its fate with, as its operator says. Other members' zones come with the
      * ring's changes.
      */
-    String ownZone();
+    String localZone();
 
     /** Where peers find it, or null while that is unknown. */
     @Nullable String peer(NodeId member);

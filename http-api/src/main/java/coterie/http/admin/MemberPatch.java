@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
 
-    private static final List<String> MEMBERS = List.of("weight", "zone");
+    private static final List<String> FIELDS = List.of("weight", "zone");
 
     /**
      * Reads a document.
@@ -26,41 +26,41 @@ public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
      * @throws RequestRejectedException naming what is wrong with it
      */
     public static MemberPatch of(JsonNode document) {
-        for (Map.Entry<String, JsonNode> member : document.properties()) {
-            if (!MEMBERS.contains(member.getKey())) {
+        for (Map.Entry<String, JsonNode> field : document.properties()) {
+            if (!FIELDS.contains(field.getKey())) {
                 throw RequestRejectedException.badRequest(
-                        "the body has '" + member.getKey() + "', but may have only " + MEMBERS);
+                        "the body has '" + field.getKey() + "', but may have only " + FIELDS);
             }
         }
         JsonNode weight = document.get("weight");
         JsonNode zone = document.get("zone");
         if (weight == null && zone == null) {
-            throw RequestRejectedException.badRequest("the body has none of " + MEMBERS);
+            throw RequestRejectedException.badRequest("the body has none of " + FIELDS);
         }
         return new MemberPatch(
-                weight == null ? null : weight(weight), zone == null ? null : zone(zone));
+                weight == null ? null : parseWeight(weight), zone == null ? null : parseZone(zone));
     }
 
-    private static int weight(JsonNode given) {
-        if (!given.isInt() || given.intValue() < 0 || given.intValue() > Member.MAX_WEIGHT) {
+    private static int parseWeight(JsonNode value) {
+        if (!value.isInt() || value.intValue() < 0 || value.intValue() > Member.MAX_WEIGHT) {
             throw RequestRejectedException.badRequest(
                     "weight is "
-                            + given
+                            + value
                             + ", but must be a whole number from 0 to "
                             + Member.MAX_WEIGHT);
         }
-        return given.intValue();
+        return value.intValue();
     }
 
-    private static String zone(JsonNode given) {
-        String zone = given.isTextual() ? given.textValue() : "";
+    private static String parseZone(JsonNode value) {
+        String zone = value.isTextual() ? value.textValue() : "";
         if (zone.isBlank()
                 || zone.length() > Member.MAX_ZONE_LENGTH
                 || zone.chars().anyMatch(Character::isISOControl)
                 || !StandardCharsets.UTF_8.newEncoder().canEncode(zone)) {
             throw RequestRejectedException.badRequest(
                     "zone is "
-                            + given
+                            + value
                             + ", but must be a string of 1 to "
                             + Member.MAX_ZONE_LENGTH
                             + " characters without control characters");
@@ -69,7 +69,7 @@ public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
     }
 
     /** The wish that the member be so, whatever else it is by then. */
-    public Command.SetMember of(NodeId member) {
-        return new Command.SetMember(member, weight, zone);
+    public Command.SetMember of(NodeId memberId) {
+        return new Command.SetMember(memberId, weight, zone);
     }
 }

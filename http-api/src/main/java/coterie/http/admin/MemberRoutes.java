@@ -46,26 +46,27 @@ public final class MemberRoutes {
     private static final String PREFIX = "/v1/cluster/members/";
 
     private final ClusterView cluster;
-    private final MetadataProposer proposals;
+    private final MetadataProposer proposer;
     private final NodeStatus status;
 
-    public MemberRoutes(ClusterView cluster, MetadataProposer proposals, NodeStatus status) {
+    public MemberRoutes(ClusterView cluster, MetadataProposer proposer, NodeStatus status) {
         this.cluster = cluster;
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.status = status;
     }
 
     /** Builds the plan document of an accepted change, and delivers it on any thread. */
     @FunctionalInterface
-    private interface Plan {
-        void make(ClusterMetadata after, Consumer<PlanDocument> ready);
+    private interface PlanBuilder {
+        void build(ClusterMetadata after, Consumer<PlanDocument> onReady);
     }
 
     /** The options common to all ring change requests. */
     private record ChangeOptions(boolean force, boolean dryRun, long timeoutNanos) {
 
-        static ChangeOptions of(HttpExchange exchange, RequestTarget target, Set<String> known) {
-            Map<String, byte[]> parameters = target.parameters(known);
+        static ChangeOptions of(
+                HttpExchange exchange, RequestTarget target, Set<String> allowedParameters) {
+            Map<String, byte[]> parameters = target.parseAllowedParameters(allowedParameters);
             return new ChangeOptions(
                     flag(parameters, "force"),
                     flag(parameters, "dryRun"),
@@ -97,7 +98,7 @@ public final class MemberRoutes {
 
     /** Lets a member hand over its partitions and go. */
     public void leave(HttpExchange exchange, RequestTarget target) {
-        change(
+        changeMembers(
                 exchange,
                 target,
                 (id, body, force) -> {
@@ -108,25 +109,29 @@ public final class MemberRoutes {
 
     /** Gives up a member that is dead. */
     public void remove(HttpExchange exchange, RequestTarget target) {
-        change(
+        changeMembers(
                 exchange,
                 target,
                 (id, body, force) -> {
                     rejectBody(body, "remove");
-                    rejectLiving(id, force);
+                    rejectIfReachable(id, force);
                     return new RingChange.Remove(id, force);
                 });
     }
 
     /** Has a standby take a member's place. */
     public void replace(HttpExchange exchange, RequestTarget target) {
-        member(target.path(), target.path().lastIndexOf('/'));
-        change(exchange, target, (id, body, force) -> replacement(id, Json.object(body), force));
+        parseMemberId(target.path(), target.path().lastIndexOf('/'));
+        changeMembers(
+                exchange,
+                target,
+                (id, body, force) -> replacement(id, Json.parseObject(body), force));
     }
 
-    private void change(HttpExchange exchange, RequestTarget target, MemberChange wish) {
-        List<NodeId> ids = members(target.path(), target.path().lastIndexOf('/'));
-        ChangeOptions manner = ChangeOptions.of(exchange, target, Set.of("force", "dryRun"));
+    private void changeMembers(
+            HttpExchange exchange, RequestTarget target, MemberChange memberChange) {
+        List<NodeId> ids = parseMemberIds(target.path(), target.path().lastIndexOf('/'));
+        ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("force", "dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
@@ -134,34 +139,37 @@ public final class MemberRoutes {
                     RingChange change =
                             RingChange.of(
                                     ids.stream()
-                                            .map(id -> wish.of(id, body, manner.force()))
+                                            .map(id -> memberChange.of(id, body, options.force()))
                                             .toList());
-                    requireSupport(ids, change.givesUpDeparting() ? ids : List.of());
-                    begin(exchange, new Command.Begin(change, null), _ -> change, manner);
+                    requireMultiMemberSupport(
+                            ids, change.treatsDepartingAsDead() ? ids : List.of());
+                    beginChange(exchange, new Command.Begin(change, null), _ -> change, options);
                 });
     }
 
     /** Gives a member another weight or zone. What is not named stays as the members agreed. */
     public void patch(HttpExchange exchange, RequestTarget target) {
-        List<NodeId> ids = members(target.path(), target.path().length());
-        ChangeOptions manner = ChangeOptions.of(exchange, target, Set.of("dryRun"));
+        List<NodeId> ids = parseMemberIds(target.path(), target.path().length());
+        ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    List<Command.SetMember> each =
-                            ids.stream().map(MemberPatch.of(Json.object(body))::of).toList();
-                    requireSupport(ids, List.of());
-                    begin(
+                    List<Command.SetMember> commands =
+                            ids.stream().map(MemberPatch.of(Json.parseObject(body))::of).toList();
+                    requireMultiMemberSupport(ids, List.of());
+                    beginChange(
                             exchange,
-                            each.size() == 1 ? each.getFirst() : new Command.SetMembers(each),
-                            after -> reshaped(after.membership(), ids),
-                            manner);
+                            commands.size() == 1
+                                    ? commands.getFirst()
+                                    : new Command.SetMembers(commands),
+                            after -> resultingChange(after.membership(), ids),
+                            options);
                 });
     }
 
-    private void requireSupport(List<NodeId> ids, List<NodeId> dead) {
-        if (ids.size() > 1 && !proposals.allSupport(ClusterVersion.V0_3, dead)) {
+    private void requireMultiMemberSupport(List<NodeId> ids, List<NodeId> deadMembers) {
+        if (ids.size() > 1 && !proposer.allSupport(ClusterVersion.V0_3, deadMembers)) {
             throw new RequestRejectedException(
                     Problem.notReady(
                             "a change of several members requires every remaining member to be"
@@ -170,40 +178,42 @@ public final class MemberRoutes {
     }
 
     /** What the wish came to where it was granted. */
-    private static RingChange reshaped(Membership after, List<NodeId> ids) {
-        PendingRingChange begun = after.undertaking();
-        return begun == null
+    private static RingChange resultingChange(Membership after, List<NodeId> ids) {
+        PendingRingChange pending = after.pendingChange();
+        return pending == null
                 ? RingChange.of(
                         ids.stream()
                                 .<RingChange>map(id ->
                                         new RingChange.Reshape(
                                                 after.ring().member(id).orElseThrow()))
                                 .toList())
-                : begun.change();
+                : pending.change();
     }
 
     /** Undoes the change in progress. */
     public void cancel(HttpExchange exchange, RequestTarget target) {
-        ChangeOptions manner = ChangeOptions.of(exchange, target, Set.of("dryRun"));
+        ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
                     rejectBody(body, "cancel");
-                    ClusterMetadata before = cluster.agreed();
-                    carryOut(
+                    ClusterMetadata before = cluster.metadata();
+                    proposeOrDryRun(
                             exchange,
                             new Command.Cancel(),
-                            manner,
+                            options,
                             before,
-                            (after, ready) -> ready.accept(RingPlan.ofCancelling(before, after)));
+                            (after, onReady) ->
+                                    onReady.accept(RingPlan.ofCancellation(before, after)));
                 });
     }
 
     /** Lets strong keys that have lost too many replicas go on from what is left. */
     public void acceptLoss(HttpExchange exchange, RequestTarget target) {
-        byte[] given = target.parameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
-        String epoch = new String(given, StandardCharsets.UTF_8);
+        byte[] parameter =
+                target.parseAllowedParameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
+        String epoch = new String(parameter, StandardCharsets.UTF_8);
         if (!epoch.matches("[1-9][0-9]{0,17}")) {
             throw RequestRejectedException.badRequest(
                     "query parameter epoch is '"
@@ -212,22 +222,23 @@ public final class MemberRoutes {
         }
         Command accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        Consumer<ClusterMetadata> agreed =
-                after -> exchange.json(202, Map.of("epoch", after.membership().epoch().value()));
+        Consumer<ClusterMetadata> onAccepted =
+                after ->
+                        exchange.sendJson(202, Map.of("epoch", after.membership().epoch().value()));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
                     rejectBody(body, "accept-loss");
-                    proposals.propose(exchange, accept, timeoutNanos, "every key", agreed);
+                    proposer.propose(exchange, accept, timeoutNanos, "every key", onAccepted);
                 });
     }
 
     /** Lets this node stop waiting for members to confirm its copied data directory. */
-    public void trust(HttpExchange exchange, RequestTarget target) {
-        target.parameters(Set.of());
-        NodeId id = member(target.path(), target.path().lastIndexOf('/'));
-        if (!known(id).id().equals(cluster.self())) {
+    public void trustCopiedDirectory(HttpExchange exchange, RequestTarget target) {
+        target.parseAllowedParameters(Set.of());
+        NodeId id = parseMemberId(target.path(), target.path().lastIndexOf('/'));
+        if (!requireMember(id).id().equals(cluster.self())) {
             throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.CONFLICT,
@@ -239,14 +250,16 @@ public final class MemberRoutes {
                 body -> {
                     rejectBody(body, "trust");
                     List<String> awaited =
-                            cluster.awaitedMembers().stream().map(NodeId::value).toList();
-                    cluster.trustDirectory();
-                    exchange.json(202, Map.of("awaited", awaited));
+                            cluster.membersAwaitedForRollbackCheck().stream()
+                                    .map(NodeId::value)
+                                    .toList();
+                    cluster.trustCopiedDirectory();
+                    exchange.sendJson(202, Map.of("awaited", awaited));
                 });
     }
 
-    private static NodeId member(String path, int end) {
-        List<NodeId> ids = members(path, end);
+    private static NodeId parseMemberId(String path, int end) {
+        List<NodeId> ids = parseMemberIds(path, end);
         if (ids.size() > 1) {
             throw RequestRejectedException.badRequest(
                     "the path names " + ids + ", but must name one member");
@@ -255,7 +268,7 @@ public final class MemberRoutes {
     }
 
     /** The ids in the path, which commas separate. */
-    private static List<NodeId> members(String path, int end) {
+    private static List<NodeId> parseMemberIds(String path, int end) {
         String names =
                 new String(
                         PercentEncoding.decodeTarget(path, PREFIX.length(), end, "the member"),
@@ -275,64 +288,68 @@ public final class MemberRoutes {
     /**
      * @param change what the command comes to, by what is agreed on after it
      */
-    private void begin(
+    private void beginChange(
             HttpExchange exchange,
             Command command,
             Function<ClusterMetadata, RingChange> change,
-            ChangeOptions manner) {
-        ClusterMetadata before = cluster.agreed();
-        Plan plan =
-                (after, ready) ->
+            ChangeOptions options) {
+        ClusterMetadata before = cluster.metadata();
+        PlanBuilder planBuilder =
+                (after, onReady) ->
                         status.storage(storage ->
-                                exchange.onLoop(() ->
-                                        ready.accept(
+                                exchange.runOnEventLoop(() ->
+                                        onReady.accept(
                                                 RingPlan.of(
                                                         change.apply(after),
                                                         before,
                                                         after,
                                                         cluster.self(),
                                                         storage))));
-        carryOut(exchange, command, manner, before, plan);
+        proposeOrDryRun(exchange, command, options, before, planBuilder);
     }
 
-    private void carryOut(
+    private void proposeOrDryRun(
             HttpExchange exchange,
             Command command,
-            ChangeOptions manner,
+            ChangeOptions options,
             ClusterMetadata before,
-            Plan plan) {
-        if (manner.dryRun()) {
+            PlanBuilder planBuilder) {
+        if (options.dryRun()) {
             // The claim of a large ring takes longer than an event loop may be held up.
             exchange.context()
                     .owner()
                     .executeBlocking(() -> before.apply(command), false)
                     .onComplete(
-                            applied -> exchange.onLoop(() -> tried(exchange, applied, plan)),
-                            failure -> exchange.onLoop(() -> exchange.failed(failure)));
+                            result ->
+                                    exchange.runOnEventLoop(
+                                            () -> respondToDryRun(exchange, result, planBuilder)),
+                            failure ->
+                                    exchange.runOnEventLoop(() -> exchange.handleFailure(failure)));
             return;
         }
-        proposals.propose(
+        proposer.propose(
                 exchange,
                 command,
-                manner.timeoutNanos(),
+                options.timeoutNanos(),
                 "the ring",
-                after -> plan.make(after, document -> exchange.json(202, document)));
+                after -> planBuilder.build(after, document -> exchange.sendJson(202, document)));
     }
 
-    private static void tried(HttpExchange exchange, CommandResult applied, Plan plan) {
-        RingChangeResult.Rejected rejected = applied.rejected();
+    private static void respondToDryRun(
+            HttpExchange exchange, CommandResult result, PlanBuilder planBuilder) {
+        RingChangeResult.Rejected rejected = result.rejection();
         if (rejected != null) {
-            exchange.problem(MetadataProposer.problem(rejected));
+            exchange.sendProblem(MetadataProposer.problem(rejected));
             return;
         }
-        plan.make(applied.state(), document -> exchange.json(200, document));
+        planBuilder.build(result.state(), document -> exchange.sendJson(200, document));
     }
 
     private static void rejectBody(byte[] body, String action) {
-        if (body.length > 0 && !Json.object(body).isEmpty()) {
+        if (body.length > 0 && !Json.parseObject(body).isEmpty()) {
             throw RequestRejectedException.badRequest(
                     "the body has "
-                            + Json.object(body).fieldNames().next()
+                            + Json.parseObject(body).fieldNames().next()
                             + ", but "
                             + action
                             + " takes none");
@@ -340,9 +357,9 @@ public final class MemberRoutes {
     }
 
     /** A living member would go on serving what was taken from it, until it heard. */
-    private void rejectLiving(NodeId id, boolean force) {
-        boolean lives = id.equals(cluster.self()) || cluster.isReachable(id);
-        if (lives && !force && cluster.agreed().membership().member(id) != null) {
+    private void rejectIfReachable(NodeId id, boolean force) {
+        boolean isReachable = id.equals(cluster.self()) || cluster.isReachable(id);
+        if (isReachable && !force && cluster.metadata().membership().member(id) != null) {
             throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.CONFLICT,
@@ -353,10 +370,10 @@ public final class MemberRoutes {
     }
 
     private RingChange replacement(NodeId id, JsonNode document, boolean force) {
-        for (Map.Entry<String, JsonNode> member : document.properties()) {
-            if (!member.getKey().equals("by")) {
+        for (Map.Entry<String, JsonNode> field : document.properties()) {
+            if (!field.getKey().equals("by")) {
                 throw RequestRejectedException.badRequest(
-                        "the body has '" + member.getKey() + "', but may have only by");
+                        "the body has '" + field.getKey() + "', but may have only by");
             }
         }
         JsonNode by = document.get("by");
@@ -364,24 +381,24 @@ public final class MemberRoutes {
             throw RequestRejectedException.badRequest(
                     "by is " + by + ", but must be the id of the standby that takes over");
         }
-        NodeId taker;
+        NodeId standbyId;
         try {
-            taker = new NodeId(by.textValue());
+            standbyId = new NodeId(by.textValue());
         } catch (IllegalArgumentException e) {
             throw RequestRejectedException.badRequest("by is invalid: " + e.getMessage());
         }
-        known(id);
+        requireMember(id);
         boolean isDead = force || !(id.equals(cluster.self()) || cluster.isReachable(id));
-        return new RingChange.Replace(id, known(taker), isDead);
+        return new RingChange.Replace(id, requireMember(standbyId), isDead);
     }
 
-    private Member known(NodeId id) {
-        Member member = cluster.agreed().membership().member(id);
+    private Member requireMember(NodeId id) {
+        Member member = cluster.metadata().membership().member(id);
         if (member == null) {
-            boolean wasOne = cluster.agreed().membership().former().contains(id);
+            boolean isFormerMember = cluster.metadata().membership().formerMembers().contains(id);
             throw new RequestRejectedException(
                     Problem.notFound(
-                            wasOne
+                            isFormerMember
                                     ? id + " is no longer a member"
                                     : id
                                             + " is not a member; a node joins when it is started"

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  */
 public final class MetadataProposer {
 
-    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     private final ClusterView cluster;
     private final ClusterChanges changes;
@@ -37,18 +37,20 @@ public final class MetadataProposer {
      * Has the command agreed on, and answers with a problem where it is not.
      *
      * @param subject what stays as it is then, such as "the ring"
-     * @param agreed answers where it was granted; called on the exchange's loop
+     * @param onAccepted answers where it was granted; called on the exchange's loop
      */
     void propose(
             HttpExchange exchange,
             Command command,
             long timeoutNanos,
             String subject,
-            Consumer<ClusterMetadata> agreed) {
-        Consumer<ProposalResult> decided =
-                decision -> exchange.onLoop(() -> answer(exchange, decision, subject, agreed));
-        Runnable propose = () -> changes.propose(command, timeoutNanos, decided);
-        exchange.report().proposes(command, () -> exchange.onLoop(propose));
+            Consumer<ClusterMetadata> onAccepted) {
+        Consumer<ProposalResult> onResult =
+                result ->
+                        exchange.runOnEventLoop(
+                                () -> respond(exchange, result, subject, onAccepted));
+        Runnable propose = () -> changes.propose(command, timeoutNanos, onResult);
+        exchange.telemetry().auditProposal(command, () -> exchange.runOnEventLoop(propose));
     }
 
     /**
@@ -60,22 +62,25 @@ public final class MetadataProposer {
             Command command,
             long timeoutNanos,
             String subject,
-            Consumer<ClusterMetadata> agreed) {
-        long leftNanos = timeoutNanos - PAUSE.toNanos();
+            Consumer<ClusterMetadata> onAccepted) {
+        long remainingNanos = timeoutNanos - POLL_INTERVAL.toNanos();
         // Members that run 0.2.0 or 0.3.0 lock version 0.1.0 out once the cluster has an id.
-        if (cluster.agreed().id() != null) {
-            propose(exchange, command, timeoutNanos, subject, agreed);
-        } else if (leftNanos > 0) {
+        if (cluster.metadata().id() != null) {
+            propose(exchange, command, timeoutNanos, subject, onAccepted);
+        } else if (remainingNanos > 0) {
             exchange.context()
                     .setTimer(
-                            PAUSE.toMillis(),
+                            POLL_INTERVAL.toMillis(),
                             _ ->
-                                    exchange.attempt(() ->
+                                    exchange.runGuarded(() ->
                                             proposeOnceUpgraded(
-                                                    exchange, command, leftNanos, subject,
-                                                    agreed)));
+                                                    exchange,
+                                                    command,
+                                                    remainingNanos,
+                                                    subject,
+                                                    onAccepted)));
         } else {
-            exchange.problem(
+            exchange.sendProblem(
                     Problem.notReady(
                             "the upgrade is not final yet: every member must run this version"
                                     + " without upgrade.hold"));
@@ -83,30 +88,31 @@ public final class MetadataProposer {
     }
 
     /** See {@link ClusterChanges#allSupport}. */
-    boolean allSupport(ClusterVersion version, List<NodeId> dead) {
-        return changes.allSupport(version, dead);
+    boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+        return changes.allSupport(version, deadMembers);
     }
 
-    private void answer(
+    private void respond(
             HttpExchange exchange,
-            ProposalResult decision,
+            ProposalResult result,
             String subject,
-            Consumer<ClusterMetadata> agreed) {
-        if (exchange.isOver()) {
+            Consumer<ClusterMetadata> onAccepted) {
+        if (exchange.isDone()) {
             exchange.abandon();
             return;
         }
-        switch (decision) {
-            case ProposalResult.Agreed granted -> agreed.accept(granted.state());
-            case ProposalResult.Rejected rejected -> exchange.problem(problem(rejected.verdict()));
-            case ProposalResult.NotAgreed not ->
-                    exchange.problem(
-                            notAgreed(
+        switch (result) {
+            case ProposalResult.Committed accepted -> onAccepted.accept(accepted.state());
+            case ProposalResult.Rejected rejected ->
+                    exchange.sendProblem(problem(rejected.rejection()));
+            case ProposalResult.NotCommitted failure ->
+                    exchange.sendProblem(
+                            quorumNotMet(
                                     "not-applied",
-                                    not.why() + ": " + subject + " was not changed"));
+                                    failure.reason() + ": " + subject + " was not changed"));
             case ProposalResult.Unknown _ ->
-                    exchange.problem(
-                            notAgreed(
+                    exchange.sendProblem(
+                            quorumNotMet(
                                     "unknown",
                                     "a majority of the voters did not agree in time; the change may"
                                             + " still take effect, so check the status before you"
@@ -126,12 +132,12 @@ public final class MetadataProposer {
     }
 
     /** Who votes, and which of them this node holds for unreachable. */
-    private Problem notAgreed(String outcome, String detail) {
+    private Problem quorumNotMet(String outcome, String detail) {
         List<NodeId> voters = changes.metadataLog().voters();
         Map<String, Object> states = new LinkedHashMap<>();
         for (NodeId voter : voters) {
-            boolean reached = voter.equals(cluster.self()) || cluster.isReachable(voter);
-            states.put(voter.value(), reached ? "timeout" : "unreachable");
+            boolean isReachable = voter.equals(cluster.self()) || cluster.isReachable(voter);
+            states.put(voter.value(), isReachable ? "timeout" : "unreachable");
         }
         return Problem.of(ProblemCode.QUORUM_NOT_MET, detail)
                 .with("required", voters.size() / 2 + 1)

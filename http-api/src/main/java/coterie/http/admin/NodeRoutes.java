@@ -26,32 +26,32 @@ public final class NodeRoutes {
 
     private final NodeId self;
     private final NodeStatus status;
-    private final RepairRoutes repair;
-    private final StrongGauges strong;
+    private final RepairRoutes repairRoutes;
+    private final StrongKeyGauges strongGauges;
     private final ReadinessGate gate;
     private final RequestMeter meter;
     private final PrometheusMeterRegistry registry;
     private final Meters meters;
-    private final List<String> counters = new ArrayList<>();
-    private volatile List<StorageStatistics> latest = List.of();
+    private final List<String> legacyCounterNames = new ArrayList<>();
+    private volatile List<StorageStatistics> latestStatistics = List.of();
 
     public NodeRoutes(
             NodeId self,
             NodeStatus status,
-            RepairRoutes repair,
-            StrongGauges strong,
+            RepairRoutes repairRoutes,
+            StrongKeyGauges strongGauges,
             ReadinessGate gate,
             RequestMeter meter,
             PrometheusMeterRegistry registry) {
         this.self = self;
         this.status = status;
-        this.repair = repair;
-        this.strong = strong;
+        this.repairRoutes = repairRoutes;
+        this.strongGauges = strongGauges;
         this.gate = gate;
         this.meter = meter;
         this.registry = registry;
         this.meters = new Meters(registry);
-        strong.show(meters);
+        strongGauges.registerMetrics(meters);
         gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
         gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
         gauge(
@@ -74,7 +74,7 @@ public final class NodeRoutes {
         counter(
                 "coterie.storage.damaged.records",
                 "Records with a wrong checksum",
-                StorageStatistics::damagedRecords);
+                StorageStatistics::corruptRecords);
         counter(
                 "coterie.storage.diverged.updates",
                 "Merges that conflicted with the stored record",
@@ -94,11 +94,11 @@ public final class NodeRoutes {
         meters.gauge(
                 "coterie.ready",
                 "1 while the node accepts requests for values",
-                () -> gate.closedBecause() == null ? 1 : 0);
+                () -> gate.closedReason() == null ? 1 : 0);
     }
 
     private void gauge(String name, String description, ToDoubleFunction<StorageStatistics> value) {
-        meters.gauge(name, description, () -> sum(latest, value));
+        meters.gauge(name, description, () -> sum(latestStatistics, value));
     }
 
     /**
@@ -107,13 +107,14 @@ public final class NodeRoutes {
      */
     private void counter(
             String name, String description, ToDoubleFunction<StorageStatistics> value) {
-        meters.counter(name, description, () -> sum(latest, value));
-        counters.add(name.replace('.', '_'));
+        meters.counter(name, description, () -> sum(latestStatistics, value));
+        legacyCounterNames.add(name.replace('.', '_'));
     }
 
     /** The node in numbers. */
     public void node(HttpExchange exchange) {
-        status.storage(shards -> repair.refresh(exchange, () -> exchange.json(200, node(shards))));
+        status.storage(shards ->
+                repairRoutes.refresh(exchange, () -> exchange.sendJson(200, node(shards))));
     }
 
     private NodeDocument node(List<StorageStatistics> shards) {
@@ -122,13 +123,13 @@ public final class NodeRoutes {
                 status.version(),
                 ProcessHandle.current().pid(),
                 status.uptime().toSeconds(),
-                gate.closedBecause() == null,
+                gate.closedReason() == null,
                 storage(shards),
-                meter.served(),
-                repair.targets(),
-                repair.unverified(),
-                repair.comparisons(),
-                strong.document(registry));
+                meter.responseCounts(),
+                repairRoutes.hintTargets(),
+                repairRoutes.unverified(),
+                repairRoutes.antiEntropyDocument(),
+                strongGauges.document(registry));
     }
 
     private static NodeDocument.Storage storage(List<StorageStatistics> shards) {
@@ -139,7 +140,7 @@ public final class NodeRoutes {
                 sum(shards, StorageStatistics::reads),
                 sum(shards, StorageStatistics::updates),
                 sum(shards, StorageStatistics::commits),
-                sum(shards, StorageStatistics::damagedRecords),
+                sum(shards, StorageStatistics::corruptRecords),
                 sum(shards, StorageStatistics::divergedUpdates),
                 shards.stream().anyMatch(StorageStatistics::full),
                 shards.size(),
@@ -152,49 +153,51 @@ public final class NodeRoutes {
     }
 
     public void compaction(HttpExchange exchange) {
-        exchange.json(200, status.compaction());
+        exchange.sendJson(200, status.compaction());
     }
 
     public void startCompaction(HttpExchange exchange) {
         status.startCompaction();
-        exchange.json(202, status.compaction());
+        exchange.sendJson(202, status.compaction());
     }
 
     public void live(HttpExchange exchange) {
-        exchange.json(200, Map.of("status", "live"));
+        exchange.sendJson(200, Map.of("status", "live"));
     }
 
     public void ready(HttpExchange exchange) {
-        String reason = gate.closedBecause();
+        String reason = gate.closedReason();
         if (reason == null) {
-            exchange.json(200, Map.of("status", "ready"));
+            exchange.sendJson(200, Map.of("status", "ready"));
         } else {
-            exchange.problem(Problem.notReady(reason));
+            exchange.sendProblem(Problem.notReady(reason));
         }
     }
 
     /** In Prometheus' text format; written on a worker, since it takes a few milliseconds. */
     public void metrics(HttpExchange exchange) {
         status.storage(shards -> {
-            latest = shards;
-            repair.refresh(exchange, () -> scrape(exchange));
+            latestStatistics = shards;
+            repairRoutes.refresh(exchange, () -> scrape(exchange));
         });
     }
 
     private void scrape(HttpExchange exchange) {
-        exchange.afterBlocking(
-                () -> text().getBytes(StandardCharsets.UTF_8),
+        exchange.runBlocking(
+                () -> metricsText().getBytes(StandardCharsets.UTF_8),
                 text -> exchange.end(200, METRICS_TYPE, text));
     }
 
-    private String text() {
+    private String metricsText() {
         String text = registry.scrape();
-        StringBuilder all = new StringBuilder(text);
-        for (String old : counters) {
+        StringBuilder output = new StringBuilder(text);
+        for (String legacyName : legacyCounterNames) {
             text.lines()
-                    .filter(line -> line.contains(old + "_total "))
-                    .forEach(line -> all.append(line.replace(old + "_total", old)).append('\n'));
+                    .filter(line -> line.contains(legacyName + "_total "))
+                    .forEach(line ->
+                            output.append(line.replace(legacyName + "_total", legacyName))
+                                    .append('\n'));
         }
-        return all.toString();
+        return output.toString();
     }
 }

@@ -7,7 +7,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.NodeId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import coterie.telemetry.Meters;
 import java.time.Instant;
@@ -30,7 +30,7 @@ public final class RepairRoutes {
     private final NodeId self;
     private final RepairStatus status;
     private final HintGauges hintGauges;
-    private volatile RepairStatus.Comparisons latest = RepairStatus.Comparisons.NONE;
+    private volatile RepairStatus.RepairState latestState = RepairStatus.RepairState.NONE;
 
     public RepairRoutes(ClusterView cluster, RepairStatus status, Meters meters) {
         this.self = cluster.self();
@@ -40,11 +40,11 @@ public final class RepairRoutes {
 
     /** The hints held here per target, and what no hint covers. */
     public void hints(HttpExchange exchange) {
-        exchange.json(200, new HintsDocument(targets(), unverified()));
+        exchange.sendJson(200, new HintsDocument(hintTargets(), unverified()));
     }
 
     /** One entry for each target of a hint. */
-    List<HintsDocument.Target> targets() {
+    List<HintsDocument.Target> hintTargets() {
         long now = status.wallMillis();
         return status.hints().stream()
                 .map(count ->
@@ -57,85 +57,85 @@ public final class RepairRoutes {
     }
 
     /** A clock that was set back makes no negative ages. */
-    static long ageSeconds(HintCount count, long nowMillis) {
-        return Math.max(0, nowMillis - count.oldestSinceMillis()) / 1000;
+    static long ageSeconds(HintBacklog count, long nowMillis) {
+        return Math.max(0, nowMillis - count.oldestCreatedAtMillis()) / 1000;
     }
 
     /** One entry for each node and partition that only a comparison of replicas can clear. */
     List<Unverified> unverified() {
-        SortedSet<Unverified> all =
+        SortedSet<Unverified> entries =
                 new TreeSet<>(
                         Comparator.comparing(Unverified::target)
                                 .thenComparingInt(Unverified::partition));
-        for (PendingRepair owed : status.owed()) {
+        for (PendingRepair pendingRepair : status.pendingRepairs()) {
             NodeId target =
-                    switch (owed.reason()) {
-                        case MISSED_HINT -> owed.peer();
-                        case EMPTY_START -> self;
+                    switch (pendingRepair.reason()) {
+                        case MISSED_HINT -> pendingRepair.peer();
+                        case POSSIBLE_DATA_LOSS -> self;
                     };
-            all.add(new Unverified(target.value(), owed.partition().value()));
+            entries.add(new Unverified(target.value(), pendingRepair.partition().value()));
         }
-        return List.copyOf(all);
+        return List.copyOf(entries);
     }
 
     /** The same, as the partitions of each node. */
     Map<String, Set<Integer>> unverifiedByMember() {
-        Map<String, Set<Integer>> all = new TreeMap<>();
-        for (Unverified one : unverified()) {
-            all.computeIfAbsent(one.target(), _ -> new TreeSet<>()).add(one.partition());
+        Map<String, Set<Integer>> entries = new TreeMap<>();
+        for (Unverified entry : unverified()) {
+            entries.computeIfAbsent(entry.target(), _ -> new TreeSet<>()).add(entry.partition());
         }
-        return all;
+        return entries;
     }
 
     /** How the last round stands. */
     public void antiEntropy(HttpExchange exchange) {
-        exchange.json(200, status.antiEntropy());
+        exchange.sendJson(200, status.antiEntropy());
     }
 
     /** Begins a round, also where none begin by themselves. */
     public void startRound(HttpExchange exchange) {
-        status.startRound(
-                round -> exchange.onLoop(() -> exchange.json(202, Map.of("round", round))));
+        status.startRound(round ->
+                exchange.runOnEventLoop(() -> exchange.sendJson(202, Map.of("round", round))));
     }
 
     /** Asks the shards how their comparisons stand, for what the exchange shows next. */
-    void refresh(HttpExchange exchange, Runnable next) {
-        status.comparisons(comparisons ->
-                exchange.onLoop(() -> {
-                    latest = comparisons;
+    void refresh(HttpExchange exchange, Runnable onRefreshed) {
+        status.collectRepairState(state ->
+                exchange.runOnEventLoop(() -> {
+                    latestState = state;
                     hintGauges.refresh();
-                    next.run();
+                    onRefreshed.run();
                 }));
     }
 
     /** The state of anti-entropy as it was at the last {@link #refresh}, pair by pair. */
-    NodeDocument.AntiEntropy comparisons() {
-        RepairStatus.Comparisons comparisons = latest;
-        long never = comparisons.neverVerified();
+    NodeDocument.AntiEntropy antiEntropyDocument() {
+        RepairStatus.RepairState state = latestState;
+        long neverVerified = state.neverVerified();
         return new NodeDocument.AntiEntropy(
                 status.antiEntropy(),
-                new NodeDocument.Trees(comparisons.trustedTrees(), comparisons.untrustedTrees()),
-                never > 0 ? null : time(comparisons.oldestVerifiedAtMillis()),
-                never,
+                new NodeDocument.Trees(state.trustedTrees(), state.untrustedTrees()),
+                neverVerified > 0 ? null : formatTime(state.oldestVerifiedAtMillis()),
+                neverVerified,
                 status.backgroundBytesPerSecond(),
-                comparisons.exchanges().stream().map(RepairRoutes::pair).toList());
+                state.sessions().stream().map(RepairRoutes::sessionDocument).toList());
     }
 
-    private static NodeDocument.Exchange pair(PeerRepairStatus exchange) {
-        String ending = exchange.lastEnding();
-        return new NodeDocument.Exchange(
-                exchange.partition().value(),
-                exchange.peer().value(),
-                time(exchange.verifiedAtMillis()),
-                ending.isEmpty() ? null : ending.toLowerCase(Locale.ROOT).replace('_', '-'));
+    private static NodeDocument.PeerRepair sessionDocument(PeerRepairStatus session) {
+        String outcome = session.lastOutcome();
+        return new NodeDocument.PeerRepair(
+                session.partition().value(),
+                session.peer().value(),
+                formatTime(session.verifiedAtMillis()),
+                outcome.isEmpty() ? null : outcome.toLowerCase(Locale.ROOT).replace('_', '-'));
     }
 
-    private static @Nullable String time(long millis) {
+    private static @Nullable String formatTime(long millis) {
         return millis == 0 ? null : Instant.ofEpochMilli(millis).toString();
     }
 
     /** Shows the debt as metrics. */
-    public void show(Meters meters) {
+    public void registerMetrics(Meters meters) {
         meters.gauge(
                 "coterie.unverified.partitions",
                 "Pairs of node and partition that await anti-entropy repair",
@@ -147,11 +147,11 @@ public final class RepairRoutes {
         meters.gauge(
                 "coterie.anti.entropy.never.verified",
                 "Pairs of partition and peer not yet compared since startup",
-                () -> latest.neverVerified());
+                () -> latestState.neverVerified());
         meters.gauge(
                 "coterie.anti.entropy.untrusted.trees",
                 "Partitions whose Merkle trees must be rebuilt",
-                () -> latest.untrustedTrees());
+                () -> latestState.untrustedTrees());
         meters.gauge(
                 "coterie.background.bytes.per.second",
                 "The current rate limit of background work",
@@ -159,7 +159,7 @@ public final class RepairRoutes {
     }
 
     private double oldestVerifiedAgeSeconds() {
-        long oldest = latest.oldestVerifiedAtMillis();
+        long oldest = latestState.oldestVerifiedAtMillis();
         return oldest == 0 ? 0 : Math.max(0, status.wallMillis() - oldest) / 1000.0;
     }
 }

@@ -2,7 +2,7 @@ package coterie.http.admin;
 
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import java.util.List;
 import java.util.SortedSet;
@@ -13,10 +13,10 @@ import java.util.function.IntConsumer;
 public interface RepairStatus {
 
     /** The hints that it holds, one entry for each target that has any, sorted by target. */
-    List<HintCount> hints();
+    List<HintBacklog> hints();
 
     /** With whom it has still to compare what. */
-    SortedSet<PendingRepair> owed();
+    SortedSet<PendingRepair> pendingRepairs();
 
     /** The node's wall clock, by which the ages of hints and of comparisons go. */
     long wallMillis();
@@ -31,30 +31,30 @@ public interface RepairStatus {
     long backgroundBytesPerSecond();
 
     /** Asks every shard how its comparisons stand. The listener is called on any thread, once. */
-    void comparisons(Consumer<Comparisons> listener);
+    void collectRepairState(Consumer<RepairState> listener);
 
     /**
      * The state of a node's anti-entropy repair.
      *
-     * @param exchanges one for each partition and peer
+     * @param sessions one for each partition and peer
      * @param trustedTrees the number of partitions whose Merkle trees are known to match the stored
      *     data
      * @param untrustedTrees the number of partitions whose trees are being rebuilt or waiting to be
      *     rebuilt
      */
-    record Comparisons(List<PeerRepairStatus> exchanges, int trustedTrees, int untrustedTrees) {
+    record RepairState(List<PeerRepairStatus> sessions, int trustedTrees, int untrustedTrees) {
 
         /** Before any shard was asked. */
-        static final Comparisons NONE = new Comparisons(List.of(), 0, 0);
+        static final RepairState NONE = new RepairState(List.of(), 0, 0);
 
         /** The pairs that were not seen to be equal since the process began. */
         public long neverVerified() {
-            return exchanges.stream().filter(e -> e.verifiedAtMillis() == 0).count();
+            return sessions.stream().filter(session -> session.verifiedAtMillis() == 0).count();
         }
 
         /** When the pair was seen to be equal whose time is longest ago, or 0 where none was. */
         public long oldestVerifiedAtMillis() {
-            return exchanges.stream()
+            return sessions.stream()
                     .mapToLong(PeerRepairStatus::verifiedAtMillis)
                     .filter(millis -> millis > 0)
                     .min()

@@ -51,95 +51,98 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
     private record BucketName(String name, boolean strong) {}
 
     /** Answers with a document that a worker makes of the reports. */
-    private <T> void answer(
+    private <T> void gatherAndRespond(
             HttpExchange exchange,
             MemberReports.Topic<T> topic,
             Function<SortedMap<NodeId, MemberResponse<T>>, Object> document) {
         reports.gather(
                 topic,
-                answers ->
+                responses ->
                         worker.executeBlocking(
-                                        () -> Json.bytes(document.apply(answers.get())), false)
+                                        () -> Json.bytes(document.apply(responses.get())), false)
                                 .onComplete(
                                         bytes ->
-                                                exchange.onLoop(() ->
+                                                exchange.runOnEventLoop(() ->
                                                         exchange.end(
                                                                 200,
                                                                 HttpExchange.JSON_TYPE,
                                                                 bytes)),
                                         failure ->
-                                                exchange.onLoop(() -> exchange.failed(failure))));
+                                                exchange.runOnEventLoop(
+                                                        () -> exchange.handleFailure(failure))));
     }
 
     public void safety(HttpExchange exchange) {
-        answer(
+        gatherAndRespond(
                 exchange,
                 SafetyReport.TOPIC,
-                answers -> SafetyAssessment.of(cluster.ring(), copies(), answers));
+                responses -> SafetyAssessment.of(cluster.ring(), replicaCountsInUse(), responses));
     }
 
-    private SortedSet<Integer> copies() {
-        ClusterMetadata agreed = cluster.agreed();
-        SortedSet<Integer> copies = new TreeSet<>(Set.of(BucketProperties.DEFAULT.n()));
-        agreed.buckets().values().forEach(bucket -> copies.add(bucket.n()));
-        if (agreed.strong().areInUse()) {
-            copies.add(agreed.strong().copies());
+    private SortedSet<Integer> replicaCountsInUse() {
+        ClusterMetadata metadata = cluster.metadata();
+        SortedSet<Integer> replicaCounts = new TreeSet<>(Set.of(BucketProperties.DEFAULT.n()));
+        metadata.buckets().values().forEach(bucket -> replicaCounts.add(bucket.n()));
+        if (metadata.strong().isInUse()) {
+            replicaCounts.add(metadata.strong().replicaCount());
         }
-        return copies;
+        return replicaCounts;
     }
 
     public void load(HttpExchange exchange) {
-        answer(
+        gatherAndRespond(
                 exchange,
                 TrafficReport.TOPIC,
-                answers -> {
+                responses -> {
                     List<NodeLoad> nodes = new ArrayList<>();
-                    answers.forEach((id, answer) ->
+                    responses.forEach((id, response) ->
                             nodes.add(
-                                    new NodeLoad(id.value(), answer.stateName(), answer.report())));
+                                    new NodeLoad(
+                                            id.value(), response.stateName(), response.report())));
                     return Map.of("nodes", nodes);
                 });
     }
 
     public void storage(HttpExchange exchange) {
-        answer(
+        gatherAndRespond(
                 exchange,
                 StorageReport.TOPIC,
-                answers -> {
+                responses -> {
                     List<NodeStorage> nodes = new ArrayList<>();
-                    answers.forEach((id, answer) ->
+                    responses.forEach((id, response) ->
                             nodes.add(
                                     new NodeStorage(
-                                            id.value(), answer.stateName(), answer.report())));
+                                            id.value(), response.stateName(), response.report())));
                     return Map.of("nodes", nodes);
                 });
     }
 
     /** The buckets that the caller may read. */
     public void buckets(HttpExchange exchange) {
-        Credential caller = exchange.report().caller();
-        answer(exchange, LocalReports.BUCKETS, answers -> buckets(answers.values(), caller));
+        Credential caller = exchange.telemetry().caller();
+        gatherAndRespond(
+                exchange, LocalReports.BUCKETS, responses -> buckets(responses.values(), caller));
     }
 
     private Object buckets(
-            Collection<MemberResponse<LocalReports.BucketNames>> answers, Credential caller) {
+            Collection<MemberResponse<LocalReports.BucketNames>> responses, Credential caller) {
         SortedSet<BucketName> buckets =
                 new TreeSet<>(
                         Comparator.comparing(BucketName::name).thenComparing(BucketName::strong));
-        cluster.agreed()
+        cluster.metadata()
                 .buckets()
                 .keySet()
                 .forEach(name -> buckets.add(new BucketName(name, false)));
         boolean isComplete = true;
-        for (MemberResponse<LocalReports.BucketNames> answer : answers) {
-            LocalReports.BucketNames names = answer.report();
+        for (MemberResponse<LocalReports.BucketNames> response : responses) {
+            LocalReports.BucketNames names = response.report();
             isComplete &= names != null && names.complete();
             if (names != null) {
                 names.ordinary().forEach(name -> buckets.add(new BucketName(name, false)));
                 names.strong().forEach(name -> buckets.add(new BucketName(name, true)));
             }
         }
-        buckets.removeIf(bucket -> !caller.may(Grant.Role.READ, bucket.name()));
+        buckets.removeIf(bucket -> !caller.allows(Grant.Role.READ, bucket.name()));
         return new BucketsDocument(buckets.stream().map(this::withProperties).toList(), isComplete);
     }
 
@@ -149,15 +152,15 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
                 bucket.strong(),
                 bucket.strong()
                         ? null
-                        : BucketRoutes.document(cluster.agreed().bucket(bucket.name())));
+                        : BucketRoutes.document(cluster.metadata().bucket(bucket.name())));
     }
 
     /** The default setting first, then those of the buckets that the caller may read. */
     private List<FaultTolerance> settingsInUse(Credential caller) {
-        int members = cluster.claimants();
+        int members = cluster.eligibleOwnerCount();
         Stream<BucketProperties> configured =
-                cluster.agreed().buckets().entrySet().stream()
-                        .filter(bucket -> caller.may(Grant.Role.READ, bucket.getKey()))
+                cluster.metadata().buckets().entrySet().stream()
+                        .filter(bucket -> caller.allows(Grant.Role.READ, bucket.getKey()))
                         .map(Map.Entry::getValue);
         return Stream.concat(Stream.of(BucketProperties.DEFAULT), configured)
                 .map(bucket -> FaultTolerance.of(bucket, members))
@@ -165,15 +168,15 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
     }
 
     public void advice(HttpExchange exchange, RequestTarget target) {
-        Advice.Goal wish = AdviceQuery.wish(target, cluster);
-        Credential caller = exchange.report().caller();
-        answer(
+        Advice.Goal goal = AdviceQuery.parseGoal(target, cluster);
+        Credential caller = exchange.telemetry().caller();
+        gatherAndRespond(
                 exchange,
                 LocalReports.SAMPLES,
-                answers ->
+                responses ->
                         Advice.of(
-                                wish,
-                                answers.values().stream()
+                                goal,
+                                responses.values().stream()
                                         .map(MemberResponse::report)
                                         .filter(Objects::nonNull)
                                         .flatMap(Arrays::stream)

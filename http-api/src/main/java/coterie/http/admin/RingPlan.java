@@ -24,8 +24,8 @@ final class RingPlan {
 
     /** The name of the step that the membership is at. */
     static String step(Membership membership) {
-        PendingRingChange inProgress = membership.undertaking();
-        return inProgress == null ? "settled" : Json.label(inProgress.step());
+        PendingRingChange pendingChange = membership.pendingChange();
+        return pendingChange == null ? "settled" : Json.enumLabel(pendingChange.step());
     }
 
     /**
@@ -43,12 +43,12 @@ final class RingPlan {
             NodeId self,
             List<StorageStatistics> storage) {
         Membership membership = after.membership();
-        PendingRingChange inProgress = membership.undertaking();
-        Ring from = inProgress == null ? before.membership().ring() : membership.ring();
-        Ring to = inProgress == null ? membership.ring() : inProgress.next();
-        int n = Math.min(BucketProperties.DEFAULT.n(), from.claimingMembers());
-        RebalancePlan movement = RebalancePlan.between(from, to, n);
-        int copies = movement.copies().size();
+        PendingRingChange pendingChange = membership.pendingChange();
+        Ring from = pendingChange == null ? before.membership().ring() : membership.ring();
+        Ring to = pendingChange == null ? membership.ring() : pendingChange.targetRing();
+        int n = Math.min(BucketProperties.DEFAULT.n(), from.nonStandbyCount());
+        RebalancePlan rebalancePlan = RebalancePlan.between(from, to, n);
+        int transferCount = rebalancePlan.transfers().size();
         return new PlanDocument(
                 membership.epoch().value(),
                 ChangeDocument.of(change),
@@ -56,40 +56,43 @@ final class RingPlan {
                 false,
                 new PlanDocument.Cost(
                         n,
-                        movement.partitions(),
-                        movement.fewestPartitions(),
-                        copies,
-                        bytes(copies, from, n, self, storage)),
-                movement.copies().stream().map(RingPlan::move).toList());
+                        rebalancePlan.movedPartitions(),
+                        rebalancePlan.minMovedPartitions(),
+                        transferCount,
+                        estimateBytes(transferCount, from, n, self, storage)),
+                rebalancePlan.transfers().stream().map(RingPlan::move).toList());
     }
 
     /** A change that is being undone moves nothing: whoever had the partitions has them still. */
-    static PlanDocument ofCancelling(ClusterMetadata before, ClusterMetadata after) {
-        PendingRingChange undone = before.membership().undertaking();
-        ChangeDocument change = undone == null ? null : ChangeDocument.of(undone.change());
-        Membership now = after.membership();
-        return new PlanDocument(now.epoch().value(), change, step(now), true, null, List.of());
+    static PlanDocument ofCancellation(ClusterMetadata before, ClusterMetadata after) {
+        PendingRingChange cancelled = before.membership().pendingChange();
+        ChangeDocument change = cancelled == null ? null : ChangeDocument.of(cancelled.change());
+        Membership membership = after.membership();
+        return new PlanDocument(
+                membership.epoch().value(), change, step(membership), true, null, List.of());
     }
 
-    private static PlanDocument.Move move(Transfer copy) {
+    private static PlanDocument.Move move(Transfer transfer) {
         return new PlanDocument.Move(
-                copy.partition().value(), copy.from().value(), copy.to().value());
+                transfer.partition().value(), transfer.from().value(), transfer.to().value());
     }
 
     /**
      * As many copies as this node's own are on average; null where it has none to go by. What it
      * holds for others counts little, and is left out.
      */
-    private static @Nullable Long bytes(
-            int copies, Ring ring, int n, NodeId self, List<StorageStatistics> storage) {
-        long held = 0;
+    private static @Nullable Long estimateBytes(
+            int transferCount, Ring ring, int n, NodeId self, List<StorageStatistics> storage) {
+        long localPartitions = 0;
         for (PartitionId partition : ring.partitioner().all()) {
-            held += ring.preferenceList(partition, n).isPrimary(self) ? 1 : 0;
+            localPartitions += ring.preferenceList(partition, n).isPrimary(self) ? 1 : 0;
         }
-        long used = 0;
+        long usedBytes = 0;
         for (StorageStatistics shard : storage) {
-            used += Math.max(0, shard.usedBytes() - shard.hintBytes());
+            usedBytes += Math.max(0, shard.usedBytes() - shard.hintBytes());
         }
-        return held == 0 ? null : (long) ((double) used / held * copies);
+        return localPartitions == 0
+                ? null
+                : (long) ((double) usedBytes / localPartitions * transferCount);
     }
 }

@@ -22,23 +22,23 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch of the step
  * @param copiesTotal the replicas that the change creates, all in its first step
  * @param copiesLeft how many of them are not known to be finished
- * @param needs the members without which the step cannot finish
- * @param first the first progress report, from which the rate is computed
- * @param told the latest progress report, or null before the first
+ * @param dependencies the members without which the step cannot finish
+ * @param baseline the first progress report, from which the rate is computed
+ * @param latestReport the latest progress report, or null before the first
  */
 record StepProgress(
         Epoch epoch,
         int copiesTotal,
         int copiesLeft,
-        SortedMap<NodeId, Need> needs,
-        @Nullable First first,
-        @Nullable TransferStatus told) {
+        SortedMap<NodeId, Dependency> dependencies,
+        @Nullable Baseline baseline,
+        @Nullable TransferStatus latestReport) {
 
     /** The number of remaining copies at one point in time. */
-    record First(int copiesLeft, long nanos) {}
+    record Baseline(int copiesLeft, long nanos) {}
 
     /** The reason why a step depends on a member. */
-    enum Need {
+    enum Dependency {
         /** It has replicas to make. */
         COPY,
         /** Others compare with it the replicas that they make. */
@@ -48,85 +48,89 @@ record StepProgress(
     }
 
     /** Of a step of which nobody has told yet. Both rings are walked. */
-    static StepProgress begun(Membership membership, PendingRingChange inProgress) {
-        List<IncomingReplica> arrivals =
-                IncomingReplica.between(membership.ring(), inProgress.next());
-        boolean copies = inProgress.step() == Step.BEGIN && !inProgress.isCancelled();
+    static StepProgress initial(Membership membership, PendingRingChange pendingChange) {
+        List<IncomingReplica> incomingReplicas =
+                IncomingReplica.between(membership.ring(), pendingChange.targetRing());
+        boolean isCopying = pendingChange.step() == Step.BEGIN && !pendingChange.isCancelled();
         return new StepProgress(
                 membership.epoch(),
-                arrivals.size(),
-                copies ? arrivals.size() : 0,
-                Collections.unmodifiableSortedMap(needs(membership, inProgress, arrivals)),
+                incomingReplicas.size(),
+                isCopying ? incomingReplicas.size() : 0,
+                Collections.unmodifiableSortedMap(
+                        findDependencies(membership, pendingChange, incomingReplicas)),
                 null,
                 null);
     }
 
-    private static SortedMap<NodeId, Need> needs(
-            Membership membership, PendingRingChange inProgress, List<IncomingReplica> arrivals) {
-        SortedMap<NodeId, Need> needs = new TreeMap<>();
-        if (inProgress.isCancelled()) {
-            return needs;
+    private static SortedMap<NodeId, Dependency> findDependencies(
+            Membership membership,
+            PendingRingChange pendingChange,
+            List<IncomingReplica> incomingReplicas) {
+        SortedMap<NodeId, Dependency> dependencies = new TreeMap<>();
+        if (pendingChange.isCancelled()) {
+            return dependencies;
         }
-        List<NodeId> departing = inProgress.change().departing();
-        boolean isGivenUp = inProgress.change().givesUpDeparting();
-        switch (inProgress.step()) {
+        List<NodeId> departing = pendingChange.change().departingMembers();
+        boolean abandonsDeparting = pendingChange.change().treatsDepartingAsDead();
+        switch (pendingChange.step()) {
             case BEGIN -> {
-                for (IncomingReplica arrival : arrivals) {
-                    arrival.sources(membership.ring())
-                            .forEach(source -> needs.putIfAbsent(source, Need.COMPARE));
-                    needs.put(arrival.node(), Need.COPY);
+                for (IncomingReplica incoming : incomingReplicas) {
+                    incoming.sources(membership.ring())
+                            .forEach(
+                                    source -> dependencies.putIfAbsent(source, Dependency.COMPARE));
+                    dependencies.put(incoming.node(), Dependency.COPY);
                 }
-                if (isGivenUp) {
-                    needs.keySet().removeAll(departing);
+                if (abandonsDeparting) {
+                    dependencies.keySet().removeAll(departing);
                 }
             }
             case SWITCH -> {
-                if (!isGivenUp) {
-                    departing.forEach(member -> needs.put(member, Need.HAND_OVER));
+                if (!abandonsDeparting) {
+                    departing.forEach(member -> dependencies.put(member, Dependency.HAND_OVER));
                 }
             }
         }
-        return needs;
+        return dependencies;
     }
 
     /** With what the one that leads has told of this step. */
-    StepProgress with(TransferStatus now, long nanos) {
-        TransferStatus before = told == null ? now : told;
+    StepProgress withReport(TransferStatus report, long nanos) {
+        TransferStatus previous = latestReport == null ? report : latestReport;
         return new StepProgress(
                 epoch,
                 copiesTotal,
-                Math.min(copiesLeft, now.fetchesLeft()),
-                needs,
-                first == null ? new First(now.fetchesLeft(), nanos) : first,
+                Math.min(copiesLeft, report.fetchesLeft()),
+                dependencies,
+                baseline == null ? new Baseline(report.fetchesLeft(), nanos) : baseline,
                 new TransferStatus(
                         epoch,
-                        now.fetchesLeft(),
-                        now.handoversLeft(),
-                        now.dropsLeft(),
-                        Math.max(before.keysDone(), now.keysDone()),
-                        Math.max(before.bytesDone(), now.bytesDone()),
-                        now.running()));
+                        report.fetchesLeft(),
+                        report.handoversLeft(),
+                        report.dropsLeft(),
+                        Math.max(previous.keysFetched(), report.keysFetched()),
+                        Math.max(previous.bytesFetched(), report.bytesFetched()),
+                        report.running()));
     }
 
     /** Those without whom the step cannot end; nobody once all replicas are made. */
-    SortedMap<NodeId, Need> waitsFor() {
-        boolean isMade = told != null && copiesLeft == 0;
-        return isMade && !needs.containsValue(Need.HAND_OVER)
+    SortedMap<NodeId, Dependency> pendingDependencies() {
+        boolean isCopyComplete = latestReport != null && copiesLeft == 0;
+        return isCopyComplete && !dependencies.containsValue(Dependency.HAND_OVER)
                 ? Collections.emptySortedMap()
-                : needs;
+                : dependencies;
     }
 
     /** For operators; null while nobody has told. */
     ChangeDocument.@Nullable Progress document(long nowNanos) {
-        if (told == null) {
+        if (latestReport == null) {
             return null;
         }
         return new ChangeDocument.Progress(
                 copiesTotal,
                 copiesLeft,
-                told.handoversLeft(),
-                told.keysDone(),
-                told.bytesDone(),
+                latestReport.handoversLeft(),
+                latestReport.keysFetched(),
+                latestReport.bytesFetched(),
                 secondsLeft(nowNanos));
     }
 
@@ -135,10 +139,10 @@ record StepProgress(
         if (copiesLeft == 0) {
             return 0L;
         }
-        int done = first == null ? 0 : first.copiesLeft() - copiesLeft;
-        return first == null || done <= 0
+        int copiesDone = baseline == null ? 0 : baseline.copiesLeft() - copiesLeft;
+        return baseline == null || copiesDone <= 0
                 ? null
                 : TimeUnit.NANOSECONDS.toSeconds(
-                        (long) ((double) (nowNanos - first.nanos()) / done * copiesLeft));
+                        (long) ((double) (nowNanos - baseline.nanos()) / copiesDone * copiesLeft));
     }
 }

@@ -36,15 +36,15 @@ import org.jspecify.annotations.Nullable;
  * Handles {@code /v1/tokens}: access tokens and their roles, which are part of the cluster
  * metadata.
  */
-public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, AccessPolicy access) {
+public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, AccessPolicy access) {
 
     private static final int MAX_BODY_BYTES = 4_096;
-    private static final String SUBJECT = "the list of tokens";
+    private static final String PROPOSAL_SUBJECT = "the list of tokens";
 
     /** Tells callers who they are taken for. */
     public static void caller(HttpExchange exchange) {
-        Credential caller = exchange.report().caller();
-        exchange.json(
+        Credential caller = exchange.telemetry().caller();
+        exchange.sendJson(
                 200,
                 new Caller(caller.name(), caller.grants().stream().map(Grant::toString).toList()));
     }
@@ -53,10 +53,12 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
 
     /** Returns the access key that is derived from the caller's token. */
     public void accessKey(HttpExchange exchange) {
-        Credential caller = exchange.report().caller();
+        Credential caller = exchange.telemetry().caller();
         Credential stored =
-                TokenRotation.of(caller.name(), cluster.agreed()).stream()
-                        .filter(one -> !one.hash().isEmpty() && one.hash().equals(caller.hash()))
+                TokenRotation.credentialsOf(caller.name(), cluster.metadata()).stream()
+                        .filter(credential ->
+                                !credential.hash().isEmpty()
+                                        && credential.hash().equals(caller.hash()))
                         .findAny()
                         .orElseThrow(() ->
                                 conflict(
@@ -67,7 +69,7 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
         if (!access.accessKeys().isEnabled()) {
             throw conflict(AccessKeys.DISABLED);
         }
-        exchange.json(
+        exchange.sendJson(
                 200, new AccessKey(stored.name(), access.accessKeys().secrets(stored).getFirst()));
     }
 
@@ -75,23 +77,26 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
 
     public void list(HttpExchange exchange) {
         Map<String, List<Credential>> byHolder =
-                cluster.agreed().credentials().values().stream()
-                        .map(TokenRotation::asHolder)
+                cluster.metadata().credentials().values().stream()
+                        .map(TokenRotation::withoutRotationSuffix)
                         .collect(
                                 Collectors.groupingBy(
                                         Credential::name, TreeMap::new, Collectors.toList()));
         List<Holder> holders =
                 byHolder.values().stream()
-                        .map(all -> document(all.getLast(), all.size() - 1, null))
+                        .map(credentials ->
+                                document(credentials.getLast(), credentials.size() - 1, null))
                         .toList();
-        exchange.json(200, new TokensDocument(holders));
+        exchange.sendJson(200, new TokensDocument(holders));
     }
 
-    private static Holder document(Credential credential, int previous, @Nullable String token) {
-        String other = credential.name().equals(Credential.ANONYMOUS) ? "anonymous" : "certificate";
-        String kind = credential.hash().isEmpty() ? other : "token";
+    private static Holder document(
+            Credential credential, int previousTokenCount, @Nullable String token) {
+        String kindWithoutToken =
+                credential.name().equals(Credential.ANONYMOUS) ? "anonymous" : "certificate";
+        String kind = credential.hash().isEmpty() ? kindWithoutToken : "token";
         List<String> roles = credential.grants().stream().map(Grant::toString).toList();
-        return new Holder(credential.name(), kind, roles, previous, token);
+        return new Holder(credential.name(), kind, roles, previousTokenCount, token);
     }
 
     public void create(HttpExchange exchange, RequestTarget target) {
@@ -100,16 +105,16 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
                 exchange,
                 MAX_BODY_BYTES,
                 bytes -> {
-                    JsonNode body = Json.object(bytes);
-                    Credential wished = credential(name, body);
-                    for (Grant grant : wished.grants()) {
-                        VersionGate.requireForName(cluster, grant.buckets());
+                    JsonNode body = Json.parseObject(bytes);
+                    Credential requested = parseCredential(name, body);
+                    for (Grant grant : requested.grants()) {
+                        VersionGate.requireBucketNameSupport(cluster, grant.buckets());
                     }
-                    if (!TokenRotation.of(name, cluster.agreed()).isEmpty()) {
+                    if (!TokenRotation.credentialsOf(name, cluster.metadata()).isEmpty()) {
                         throw conflict("the name '" + name + "' is taken; rotate or revoke it");
                     }
                     boolean isCertificate = body.path("certificate").asBoolean();
-                    if (isCertificate && !access.takesCertificates()) {
+                    if (isCertificate && !access.acceptsCertificates()) {
                         // As the first admin, it would lock everybody out.
                         throw conflict(
                                 "no client can present the certificate of '"
@@ -117,24 +122,24 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
                                         + "', because this node has no tls.client-ca");
                     }
                     if (isCertificate || name.equals(Credential.ANONYMOUS)) {
-                        add(exchange, wished, null);
+                        add(exchange, requested, null);
                         return;
                     }
                     String token = AccessTokens.create(name);
-                    exchange.afterBlocking(
+                    exchange.runBlocking(
                             () -> AccessTokens.hash(token),
                             hash ->
                                     add(
                                             exchange,
-                                            new Credential(name, hash, wished.grants()),
+                                            new Credential(name, hash, requested.grants()),
                                             token));
                 });
     }
 
     /** The credential of a body, without a hash. */
-    public static Credential credential(String name, JsonNode body) {
-        int members = body.path("certificate").isBoolean() ? 2 : 1;
-        if (!body.path("roles").isArray() || body.size() != members) {
+    public static Credential parseCredential(String name, JsonNode body) {
+        int expectedFieldCount = body.path("certificate").isBoolean() ? 2 : 1;
+        if (!body.path("roles").isArray() || body.size() != expectedFieldCount) {
             throw RequestRejectedException.badRequest(
                     "the body must have the array 'roles', may have the boolean 'certificate', and nothing else");
         }
@@ -152,53 +157,56 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
     }
 
     private void add(HttpExchange exchange, Credential credential, @Nullable String token) {
-        Holder answer = document(credential, 0, token);
-        propose(exchange, new Command.AddCredential(credential), _ -> exchange.json(200, answer));
+        Holder response = document(credential, 0, token);
+        propose(
+                exchange,
+                new Command.AddCredential(credential),
+                _ -> exchange.sendJson(200, response));
     }
 
     /** Adds a token and revokes none, so a lost response locks nobody out. */
     public void rotate(HttpExchange exchange, RequestTarget target) {
         String name = name(target);
-        Credential newest = existing(name).getLast();
+        Credential newest = requireCredentials(name).getLast();
         if (newest.hash().isEmpty()) {
             throw conflict("'" + name + "' has roles, but no access token to rotate");
         }
-        String next = TokenRotation.nextName(newest);
-        if (next.length() > Key.MAX_BUCKET_LENGTH) {
+        String nextName = TokenRotation.nextName(newest);
+        if (nextName.length() > Key.MAX_BUCKET_LENGTH) {
             throw conflict(
                     "the new token would be stored as '"
-                            + next
+                            + nextName
                             + "', which exceeds "
                             + Key.MAX_BUCKET_LENGTH
                             + " characters; create a token with a shorter name");
         }
-        String token = AccessTokens.create(next);
-        exchange.afterBlocking(
-                () -> new Credential(next, AccessTokens.hash(token), newest.grants()),
+        String token = AccessTokens.create(nextName);
+        exchange.runBlocking(
+                () -> new Credential(nextName, AccessTokens.hash(token), newest.grants()),
                 added ->
                         propose(
                                 exchange,
                                 new Command.AddCredential(added),
-                                state -> rotated(exchange, state, newest, added, token)));
+                                state -> onRotated(exchange, state, newest, added, token)));
     }
 
     /** A rotation must not bring back roles that were revoked while it was in progress. */
-    private void rotated(
+    private void onRotated(
             HttpExchange exchange,
             ClusterMetadata state,
-            Credential from,
+            Credential previous,
             Credential added,
             String token) {
-        Credential holder = TokenRotation.asHolder(added);
-        if (from.equals(state.credentials().get(from.name()))) {
-            exchange.json(200, document(holder, 0, token));
+        Credential holder = TokenRotation.withoutRotationSuffix(added);
+        if (previous.equals(state.credentials().get(previous.name()))) {
+            exchange.sendJson(200, document(holder, 0, token));
             return;
         }
         propose(
                 exchange,
                 new Command.RevokeCredential(added.name()),
                 _ ->
-                        exchange.failed(
+                        exchange.handleFailure(
                                 conflict(
                                         "'"
                                                 + holder.name()
@@ -207,56 +215,59 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
 
     public void revoke(HttpExchange exchange, RequestTarget target) {
         String name = name(target);
-        ClusterMetadata state = cluster.agreed();
-        List<Credential> all = TokenRotation.of(name, state);
-        if (all.size() > 1) {
+        ClusterMetadata state = cluster.metadata();
+        List<Credential> credentials = TokenRotation.credentialsOf(name, state);
+        if (credentials.size() > 1) {
             // Revokes all of them or none, also for the last admin.
-            for (Credential one : all) {
-                CommandResult applied = state.apply(new Command.RevokeCredential(one.name()));
-                if (applied.rejected() != null) {
+            for (Credential credential : credentials) {
+                CommandResult result = state.apply(new Command.RevokeCredential(credential.name()));
+                if (result.rejection() != null) {
                     throw new RequestRejectedException(
-                            MetadataProposer.problem(applied.rejected()));
+                            MetadataProposer.problem(result.rejection()));
                 }
-                state = applied.state();
+                state = result.state();
             }
         }
         // This node may be behind, so the log decides whether an unknown name exists.
-        revokeFrom(exchange, name, all.isEmpty() ? name : all.getFirst().name(), 0);
+        revokeOldestTokens(
+                exchange, name, credentials.isEmpty() ? name : credentials.getFirst().name(), 0);
     }
 
     public void revokePrevious(HttpExchange exchange, RequestTarget target) {
         String name = name(target);
-        List<Credential> all = existing(name);
-        if (all.size() == 1) {
+        List<Credential> credentials = requireCredentials(name);
+        if (credentials.size() == 1) {
             // Not a success: this node may not have heard of the rotation yet.
             throw new RequestRejectedException(
                     Problem.notFound("'" + name + "' has no previous token"));
         }
-        revokeFrom(exchange, name, all.getFirst().name(), 1);
+        revokeOldestTokens(exchange, name, credentials.getFirst().name(), 1);
     }
 
     /** Revokes a holder's tokens, oldest first, until so many are left. */
-    private void revokeFrom(HttpExchange exchange, String holder, String oldest, int kept) {
+    private void revokeOldestTokens(
+            HttpExchange exchange, String holder, String oldest, int keepCount) {
         propose(
                 exchange,
                 new Command.RevokeCredential(oldest),
                 state -> {
-                    List<Credential> left = TokenRotation.of(holder, state);
-                    if (left.size() > kept) {
-                        revokeFrom(exchange, holder, left.getFirst().name(), kept);
+                    List<Credential> remaining = TokenRotation.credentialsOf(holder, state);
+                    if (remaining.size() > keepCount) {
+                        revokeOldestTokens(
+                                exchange, holder, remaining.getFirst().name(), keepCount);
                     } else {
                         exchange.end(204);
                     }
                 });
     }
 
-    private List<Credential> existing(String name) {
-        List<Credential> all = TokenRotation.of(name, cluster.agreed());
-        if (all.isEmpty()) {
+    private List<Credential> requireCredentials(String name) {
+        List<Credential> credentials = TokenRotation.credentialsOf(name, cluster.metadata());
+        if (credentials.isEmpty()) {
             throw new RequestRejectedException(
                     Problem.notFound("there is no token '" + name + "'"));
         }
-        return all;
+        return credentials;
     }
 
     private static RequestRejectedException conflict(String detail) {
@@ -264,9 +275,9 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
     }
 
     private static String name(RequestTarget target) {
-        target.parameters(Set.of());
+        target.parseAllowedParameters(Set.of());
         String name = target.path().split("/", -1)[3];
-        if (!Key.isName(name) || name.equals(Authentication.ROOT.name())) {
+        if (!Key.isValidName(name) || name.equals(Authentication.ROOT.name())) {
             throw RequestRejectedException.badRequest(
                     "the name is '"
                             + name
@@ -278,8 +289,13 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
         return name;
     }
 
-    private void propose(HttpExchange exchange, Command command, Consumer<ClusterMetadata> agreed) {
-        proposals.proposeOnceUpgraded(
-                exchange, command, HeaderValues.timeoutNanos(exchange.headers()), SUBJECT, agreed);
+    private void propose(
+            HttpExchange exchange, Command command, Consumer<ClusterMetadata> onAccepted) {
+        proposer.proposeOnceUpgraded(
+                exchange,
+                command,
+                HeaderValues.timeoutNanos(exchange.headers()),
+                PROPOSAL_SUBJECT,
+                onAccepted);
     }
 }

@@ -46,36 +46,37 @@ public record ChangeDocument(
 
     public static ChangeDocument of(RingChange change) {
         return switch (change) {
-            case RingChange.Join(Member member) -> placing("join", member);
-            case RingChange.Reshape(Member member) -> placing("set", member);
+            case RingChange.Join(Member member) -> ofPlacement("join", member);
+            case RingChange.Reshape(Member member) -> ofPlacement("set", member);
             case RingChange.Leave(NodeId id, boolean force) ->
-                    departing("leave", id.value(), force);
+                    ofDeparture("leave", id.value(), force);
             case RingChange.Remove(NodeId id, boolean force) ->
-                    departing("remove", id.value(), force);
+                    ofDeparture("remove", id.value(), force);
             case RingChange.Replace(NodeId id, Member by, boolean dead) ->
-                    replacing(id.value(), by.id().value(), dead);
+                    ofReplacement(id.value(), by.id().value(), dead);
             case RingChange.Several(List<RingChange> parts) ->
                     of(parts.getFirst()).withParts(parts.stream().map(ChangeDocument::of).toList());
         };
     }
 
-    private static ChangeDocument placing(String kind, Member member) {
+    private static ChangeDocument ofPlacement(String kind, Member member) {
         String id = member.id().value();
         return new ChangeDocument(
                 kind, id, member.weight(), member.zone(), null, null, null, List.of());
     }
 
-    static ChangeDocument departing(String kind, String member, boolean force) {
+    static ChangeDocument ofDeparture(String kind, String member, boolean force) {
         return new ChangeDocument(kind, member, null, null, force, null, null, List.of());
     }
 
-    private static ChangeDocument replacing(String member, String by, boolean dead) {
+    private static ChangeDocument ofReplacement(String member, String by, boolean dead) {
         return new ChangeDocument("replace", member, null, null, null, by, dead, List.of());
     }
 
-    private ChangeDocument withParts(List<ChangeDocument> all) {
-        String members = String.join(",", all.stream().map(ChangeDocument::member).toList());
-        return new ChangeDocument(kind, members, weight, zone, force, by, dead, all);
+    private ChangeDocument withParts(List<ChangeDocument> memberChanges) {
+        String members =
+                String.join(",", memberChanges.stream().map(ChangeDocument::member).toList());
+        return new ChangeDocument(kind, members, weight, zone, force, by, dead, memberChanges);
     }
 
     /** What the change does to each member that it names. */

@@ -45,11 +45,11 @@ public record NodeDocument(
             @Nullable String oldestVerifiedAt,
             long neverVerified,
             long backgroundBytesPerSecond,
-            List<Exchange> exchanges) {}
+            List<PeerRepair> exchanges) {}
 
     public record Trees(int trusted, int rebuilding) {}
 
-    public record Exchange(
+    public record PeerRepair(
             int partition, String peer, @Nullable String verifiedAt, @Nullable String last) {}
 
     public record Strong(

@@ -28,7 +28,7 @@ public record PlanDocument(
     public record Move(int partition, String from, String to) {}
 
     /** The change, or one without kind and member if it is unknown. */
-    public ChangeDocument changeOrBlank() {
-        return change == null ? ChangeDocument.departing("", "", false) : change;
+    public ChangeDocument changeOrEmpty() {
+        return change == null ? ChangeDocument.ofDeparture("", "", false) : change;
     }
 }

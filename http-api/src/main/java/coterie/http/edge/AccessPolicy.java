@@ -7,16 +7,16 @@ import coterie.security.Secrets;
  * The settings that decide how callers authenticate.
  *
  * @param localHostsOnly whether a public name in the Host header is rejected
- * @param takesCertificates whether clients may authenticate with a certificate
+ * @param acceptsCertificates whether clients may authenticate with a certificate
  */
 public record AccessPolicy(
         Secrets rootTokens,
         boolean localHostsOnly,
-        boolean takesCertificates,
+        boolean acceptsCertificates,
         AccessKeys accessKeys) {
 
     /** A policy without access keys. */
-    public AccessPolicy(Secrets rootTokens, boolean localHostsOnly, boolean takesCertificates) {
-        this(rootTokens, localHostsOnly, takesCertificates, new AccessKeys(Secrets.NONE));
+    public AccessPolicy(Secrets rootTokens, boolean localHostsOnly, boolean acceptsCertificates) {
+        this(rootTokens, localHostsOnly, acceptsCertificates, new AccessKeys(Secrets.NONE));
     }
 }

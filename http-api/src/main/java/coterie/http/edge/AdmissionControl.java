@@ -21,44 +21,45 @@ public final class AdmissionControl {
      *
      * @param body released where the request does not begin: it is rejected, its client has gone
      *     meanwhile, or the node fails on it; null where it has none
-     * @param begin takes the nanoseconds that it has
+     * @param onAdmitted takes the nanoseconds that it has
      */
-    public void enter(
+    public void admit(
             HttpExchange exchange,
             long timeoutNanos,
             @Nullable BodyReader body,
-            LongConsumer begin) {
-        enter(
+            LongConsumer onAdmitted) {
+        admit(
                 exchange,
                 timeoutNanos,
-                leftNanos -> begin(exchange, body, () -> begin.accept(leftNanos)),
+                remainingNanos -> start(exchange, body, () -> onAdmitted.accept(remainingNanos)),
                 () -> {
                     BodyReader.releaseIfAny(body);
-                    exchange.problem(Problem.overloaded());
+                    exchange.sendProblem(Problem.overloaded());
                 });
     }
 
-    /** Calls either {@code begin} or {@code shed}, now or in a later turn of the loop. */
-    void enter(HttpExchange exchange, long timeoutNanos, LongConsumer begin, Runnable shed) {
+    /** Calls either {@code onAdmitted} or {@code onShed}, now or in a later turn of the loop. */
+    void admit(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
         shedders.computeIfAbsent(exchange.context().nettyEventLoop(), LoadShedder::of)
-                .enter(
+                .admit(
                         timeoutNanos,
-                        begin,
+                        onAdmitted,
                         () -> {
-                            meter.wasShed();
-                            shed.run();
+                            meter.recordShed();
+                            onShed.run();
                         });
     }
 
-    private static void begin(HttpExchange exchange, @Nullable BodyReader body, Runnable begin) {
-        if (exchange.isOver()) {
+    private static void start(
+            HttpExchange exchange, @Nullable BodyReader body, Runnable onAdmitted) {
+        if (exchange.isDone()) {
             BodyReader.releaseIfAny(body);
             exchange.abandon();
             return;
         }
-        exchange.attempt(() -> {
+        exchange.runGuarded(() -> {
             try {
-                begin.run();
+                onAdmitted.run();
             } catch (RuntimeException | Error e) {
                 BodyReader.releaseIfAny(body);
                 throw e;

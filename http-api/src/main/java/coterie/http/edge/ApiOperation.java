@@ -35,37 +35,37 @@ public enum ApiOperation {
     DYNAMODB_WRITE(RequiredRole.DEFERRED),
     DYNAMODB_OTHER(RequiredRole.DEFERRED),
     STATUS(RequiredRole.ANY_ROLE),
-    ADMIN(RequiredRole.ADMIN_OF_ALL),
-    OTHER(RequiredRole.NOTHING);
+    ADMIN(RequiredRole.CLUSTER_ADMIN),
+    OTHER(RequiredRole.NONE);
 
     /**
      * The permission that an operation requires. {@code READ}, {@code WRITE} and {@code ADMIN} are
      * roles on the bucket in the path.
      */
     enum RequiredRole {
-        NOTHING,
+        NONE,
         /** The endpoint authenticates the caller, because a signature covers the body. */
         DEFERRED,
         ANY_ROLE,
         READ,
         WRITE,
         ADMIN,
-        ADMIN_OF_ALL
+        CLUSTER_ADMIN
     }
 
-    private final RequiredRole need;
+    private final RequiredRole requiredRole;
 
-    ApiOperation(RequiredRole need) {
-        this.need = need;
+    ApiOperation(RequiredRole requiredRole) {
+        this.requiredRole = requiredRole;
     }
 
-    RequiredRole need() {
-        return need;
+    RequiredRole requiredRole() {
+        return requiredRole;
     }
 
     boolean isAudited() {
-        return need == RequiredRole.ADMIN
-                || need == RequiredRole.ADMIN_OF_ALL
+        return requiredRole == RequiredRole.ADMIN
+                || requiredRole == RequiredRole.CLUSTER_ADMIN
                 || this == PREFIX_DELETE;
     }
 

@@ -29,108 +29,111 @@ public final class Authentication {
     /** The first rejection of an address waits so long, and each further one twice as long. */
     static final long FIRST_DELAY_MILLIS = 50;
 
-    private static final int MAX_DOUBLINGS = 6;
+    private static final int MAX_DELAY_DOUBLINGS = 6;
     private static final int MAX_ADDRESSES = 10_000;
 
     /**
      * An address that has failed more often than it takes to reach the longest delay gets one run
      * of bcrypt in this time.
      */
-    private static final Duration BETWEEN_GUESSES = Duration.ofSeconds(1);
+    private static final Duration THROTTLED_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private static final String BEARER = "Bearer ";
     private static final Problem INVALID_TOKEN =
             unauthorized("the access token is invalid or was revoked");
 
     /** A proxy with a login of its own passes the client's credentials on. */
-    private static final Pattern OF_A_PROXY = Pattern.compile("(?i)(Basic|Digest|Negotiate|NTLM) ");
+    private static final Pattern PROXY_AUTH_SCHEMES =
+            Pattern.compile("(?i)(Basic|Digest|Negotiate|NTLM) ");
 
-    private static final List<Grant> EVERYTHING = List.of(new Grant(Grant.Role.ADMIN, Grant.ALL));
-    private static final Credential EVERYBODY =
-            new Credential(Credential.ANONYMOUS, "", EVERYTHING);
-    public static final Credential ROOT = new Credential("root-token-file", "", EVERYTHING);
+    private static final List<Grant> ALL_GRANTS = List.of(new Grant(Grant.Role.ADMIN, Grant.ALL));
+    private static final Credential ANONYMOUS_ADMIN =
+            new Credential(Credential.ANONYMOUS, "", ALL_GRANTS);
+    public static final Credential ROOT = new Credential("root-token-file", "", ALL_GRANTS);
 
     private final ClusterView cluster;
     private final Secrets rootTokens;
-    private final WorkerExecutor hashing;
+    private final WorkerExecutor bcryptWorker;
     private final AccessTokens tokens = new AccessTokens();
-    private final Counter refusals;
-    private final Cache<String, Integer> failures = byAddress(Duration.ofMinutes(1));
-    private final Cache<String, Boolean> justGuessed = byAddress(BETWEEN_GUESSES);
+    private final Counter rejections;
+    private final Cache<String, Integer> failuresByAddress = newAddressCache(Duration.ofMinutes(1));
+    private final Cache<String, Boolean> throttledAddresses =
+            newAddressCache(THROTTLED_CHECK_INTERVAL);
 
     Authentication(Vertx vertx, ClusterView cluster, Secrets rootTokens, Meters meters) {
         this.cluster = cluster;
         this.rootTokens = rootTokens;
         // One thread, so that guesses never take more than a core; the limit of requests bounds its
         // queue.
-        this.hashing = vertx.createSharedWorkerExecutor("bcrypt", 1);
-        this.refusals =
+        this.bcryptWorker = vertx.createSharedWorkerExecutor("bcrypt", 1);
+        this.rejections =
                 meters.counter(
                         "coterie.http.wrong.tokens",
                         "Requests with an invalid or revoked access token");
     }
 
-    private static <V> Cache<String, V> byAddress(Duration memory) {
+    private static <V> Cache<String, V> newAddressCache(Duration retention) {
         return Caffeine.newBuilder()
                 .executor(Runnable::run)
                 .maximumSize(MAX_ADDRESSES)
-                .expireAfterWrite(memory)
+                .expireAfterWrite(retention)
                 .build();
     }
 
     /** Whether every caller has full access, because there are no access tokens. */
-    public boolean isOpen() {
-        return cluster.agreed().credentials().isEmpty() && rootTokens.isEmpty();
+    public boolean isDisabled() {
+        return cluster.metadata().credentials().isEmpty() && rootTokens.isEmpty();
     }
 
     /** The caller of a request without credentials, or null if such requests are rejected. */
     public @Nullable Credential anonymous() {
-        return isOpen() ? EVERYBODY : credentials().get(Credential.ANONYMOUS);
+        return isDisabled() ? ANONYMOUS_ADMIN : credentials().get(Credential.ANONYMOUS);
     }
 
     /** Tells who asks, at once or later on the request's loop, or rejects the request. */
-    public void identify(HttpExchange exchange, Consumer<Credential> known) {
+    public void identify(HttpExchange exchange, Consumer<Credential> onIdentified) {
         // Read first, so that a change during the identification is noticed later.
-        Map<String, Credential> checked = credentials();
+        Map<String, Credential> checkedCredentials = credentials();
         verify(
                 exchange,
                 caller -> {
-                    exchange.grant(
+                    exchange.setGrantedAccess(
                             new GrantedAccess(
                                     this::credentials,
-                                    checked,
-                                    () -> identifyAgain(exchange, caller)));
-                    known.accept(caller);
+                                    checkedCredentials,
+                                    () -> revalidate(exchange, caller)));
+                    onIdentified.accept(caller);
                 });
     }
 
-    private void verify(HttpExchange exchange, Consumer<Credential> known) {
-        if (isOpen()) {
-            known.accept(EVERYBODY);
+    private void verify(HttpExchange exchange, Consumer<Credential> onIdentified) {
+        if (isDisabled()) {
+            onIdentified.accept(ANONYMOUS_ADMIN);
             return;
         }
-        Map<String, Credential> all = credentials();
+        Map<String, Credential> credentials = credentials();
         String token = token(exchange);
         if (token == null) {
-            known.accept(withoutToken(exchange.client().certified(), all));
+            onIdentified.accept(
+                    identifyWithoutToken(exchange.client().certificateName(), credentials));
             return;
         }
-        Credential named = all.get(AccessTokens.nameOf(token));
-        if (rootTokens.include(token)) {
-            known.accept(ROOT);
-        } else if (named == null) {
+        Credential credential = credentials.get(AccessTokens.nameOf(token));
+        if (rootTokens.contains(token)) {
+            onIdentified.accept(ROOT);
+        } else if (credential == null) {
             reject(exchange);
         } else {
-            switch (tokens.recall(named, token)) {
-                case RIGHT -> known.accept(TokenRotation.asHolder(named));
-                case WRONG -> reject(exchange);
-                case UNCHECKED -> check(exchange, named, token, known);
+            switch (tokens.checkCached(credential, token)) {
+                case VALID -> onIdentified.accept(TokenRotation.withoutRotationSuffix(credential));
+                case INVALID -> reject(exchange);
+                case UNCHECKED -> checkOnWorker(exchange, credential, token, onIdentified);
             }
         }
     }
 
     private Map<String, Credential> credentials() {
-        return cluster.agreed().credentials();
+        return cluster.metadata().credentials();
     }
 
     /**
@@ -138,24 +141,24 @@ public final class Authentication {
      *
      * @throws RequestRejectedException if its credentials are no longer valid
      */
-    private Credential identifyAgain(HttpExchange exchange, Credential before) {
+    private Credential revalidate(HttpExchange exchange, Credential previous) {
         String token = token(exchange);
-        if (isOpen() || (token != null && rootTokens.include(token))) {
-            return before;
+        if (isDisabled() || (token != null && rootTokens.contains(token))) {
+            return previous;
         }
         if (token == null) {
-            return withoutToken(exchange.client().certified(), credentials());
+            return identifyWithoutToken(exchange.client().certificateName(), credentials());
         }
-        Credential named = credentials().get(AccessTokens.nameOf(token));
-        if (named == null || named.hash().isEmpty()) {
+        Credential credential = credentials().get(AccessTokens.nameOf(token));
+        if (credential == null || credential.hash().isEmpty()) {
             throw new RequestRejectedException(INVALID_TOKEN);
         }
-        if (named.hash().equals(before.hash())) {
-            return before;
+        if (credential.hash().equals(previous.hash())) {
+            return previous;
         }
         // A node that knew no tokens yet has not verified this one, which may be valid.
         throw new RequestRejectedException(
-                before.equals(EVERYBODY)
+                previous.equals(ANONYMOUS_ADMIN)
                         ? Problem.notReady("access control was turned on; repeat the request")
                         : INVALID_TOKEN);
     }
@@ -163,7 +166,7 @@ public final class Authentication {
     /** The bearer token: null if the request has no credentials, and empty if it has other ones. */
     private static @Nullable String token(HttpExchange exchange) {
         String header = exchange.request().getHeader(HttpHeaders.AUTHORIZATION);
-        if (header == null || OF_A_PROXY.matcher(header).lookingAt()) {
+        if (header == null || PROXY_AUTH_SCHEMES.matcher(header).lookingAt()) {
             return null;
         }
         return header.regionMatches(true, 0, BEARER, 0, BEARER.length())
@@ -171,36 +174,43 @@ public final class Authentication {
                 : "";
     }
 
-    private static Credential withoutToken(String certified, Map<String, Credential> all) {
-        Credential named = all.get(certified);
+    private static Credential identifyWithoutToken(
+            String certificateName, Map<String, Credential> credentials) {
+        Credential credential = credentials.get(certificateName);
         Credential caller =
-                named != null && named.hash().isEmpty() ? named : all.get(Credential.ANONYMOUS);
+                credential != null && credential.hash().isEmpty()
+                        ? credential
+                        : credentials.get(Credential.ANONYMOUS);
         if (caller == null) {
             throw new RequestRejectedException(
                     unauthorized(
-                            certified.isEmpty()
+                            certificateName.isEmpty()
                                     ? "this cluster requires an access token: send Authorization: Bearer TOKEN"
                                     : "the certificate of '"
-                                            + certified
+                                            + certificateName
                                             + "' has no role in this cluster"));
         }
         return caller;
     }
 
-    private void check(
-            HttpExchange exchange, Credential named, String token, Consumer<Credential> known) {
+    private void checkOnWorker(
+            HttpExchange exchange,
+            Credential credential,
+            String token,
+            Consumer<Credential> onIdentified) {
         String address = exchange.client().address();
         exchange.request().pause();
-        hashing.executeBlocking(() -> judge(address, named, token), false)
+        bcryptWorker
+                .executeBlocking(() -> checkUnlessThrottled(address, credential, token), false)
                 .onComplete(
                         verdict ->
                                 exchange.resume(() -> {
                                     switch (verdict) {
                                         // It may have been revoked meanwhile.
-                                        case RIGHT -> verify(exchange, known);
-                                        case WRONG -> reject(exchange);
+                                        case VALID -> verify(exchange, onIdentified);
+                                        case INVALID -> reject(exchange);
                                         case UNCHECKED ->
-                                                exchange.problem(
+                                                exchange.sendProblem(
                                                         Problem.of(
                                                                         ProblemCode.OVERLOADED,
                                                                         "too many invalid access tokens from "
@@ -208,19 +218,20 @@ public final class Authentication {
                                                                 .withHeader("Retry-After", "1"));
                                     }
                                 }),
-                        failure -> exchange.resume(() -> exchange.failed(failure)));
+                        failure -> exchange.resume(() -> exchange.handleFailure(failure)));
     }
 
-    private AccessTokens.Verdict judge(String address, Credential named, String token) {
-        AccessTokens.Verdict recalled = tokens.recall(named, token);
-        if (recalled != AccessTokens.Verdict.UNCHECKED
-                || justGuessed.getIfPresent(address) != null) {
-            return recalled;
+    private AccessTokens.Verdict checkUnlessThrottled(
+            String address, Credential credential, String token) {
+        AccessTokens.Verdict cachedVerdict = tokens.checkCached(credential, token);
+        if (cachedVerdict != AccessTokens.Verdict.UNCHECKED
+                || throttledAddresses.getIfPresent(address) != null) {
+            return cachedVerdict;
         }
-        AccessTokens.Verdict verdict = tokens.check(named, token);
-        if (verdict == AccessTokens.Verdict.WRONG
-                && failures.asMap().getOrDefault(address, 0) > MAX_DOUBLINGS) {
-            justGuessed.put(address, true);
+        AccessTokens.Verdict verdict = tokens.checkWithBcrypt(credential, token);
+        if (verdict == AccessTokens.Verdict.INVALID
+                && failuresByAddress.asMap().getOrDefault(address, 0) > MAX_DELAY_DOUBLINGS) {
+            throttledAddresses.put(address, true);
         }
         return verdict;
     }
@@ -231,17 +242,18 @@ public final class Authentication {
 
     /** Rejects wrong credentials, after a delay that grows with the failures of their address. */
     public void rejectAfterDelay(HttpExchange exchange, Problem problem) {
-        refusals.increment();
+        rejections.increment();
         int count =
-                failures.asMap()
+                failuresByAddress
+                        .asMap()
                         .merge(
                                 exchange.client().address(),
                                 1,
-                                (before, _) -> Math.min(before, MAX_DOUBLINGS) + 1);
+                                (previous, _) -> Math.min(previous, MAX_DELAY_DOUBLINGS) + 1);
         long millis = FIRST_DELAY_MILLIS << (count - 1);
-        Runnable respond = () -> exchange.problem(problem);
+        Runnable respond = () -> exchange.sendProblem(problem);
         if (exchange.request().isEnded()) {
-            exchange.context().setTimer(millis, _ -> exchange.attempt(respond));
+            exchange.context().setTimer(millis, _ -> exchange.runGuarded(respond));
         } else {
             exchange.request().pause();
             exchange.context().setTimer(millis, _ -> exchange.resume(respond));

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class BodyReader {
 
     /** Up to here a body's memory is taken at once as announced; beyond, as it arrives. */
-    private static final int TRUSTED_BYTES = 2 * 1024;
+    private static final int MAX_PREALLOCATED_BYTES = 2 * 1024;
 
     /** So much of the body must come within each {@code connections.slow-timeout}. */
     static final int MIN_PROGRESS_BYTES = 4_096;
@@ -31,57 +31,57 @@ public final class BodyReader {
 
     private final HttpExchange exchange;
     private final int limitBytes;
-    private final Consumer<byte[]> whole;
+    private final Consumer<byte[]> onBody;
 
     private byte[] bytes = EMPTY;
     private int length;
-    private long announcedBytes;
-    private boolean over;
-    private @Nullable Future<?> slowTimer;
+    private long declaredBytes;
+    private boolean isDone;
+    private @Nullable Future<?> progressTimer;
 
     /**
-     * @param whole takes the body. Its bytes count against the budget until {@link #release}
+     * @param onBody takes the body. Its bytes count against the budget until {@link #release}
      */
-    BodyReader(HttpExchange exchange, int limitBytes, Consumer<byte[]> whole) {
+    BodyReader(HttpExchange exchange, int limitBytes, Consumer<byte[]> onBody) {
         this.exchange = exchange;
         this.limitBytes = limitBytes;
-        this.whole = whole;
+        this.onBody = onBody;
     }
 
     /**
      * Collects a small body.
      *
-     * @param whole takes it, and may throw {@link RequestRejectedException}
+     * @param onBody takes it, and may throw {@link RequestRejectedException}
      */
-    public static void read(HttpExchange exchange, int limitBytes, Consumer<byte[]> whole) {
-        hold(
+    public static void read(HttpExchange exchange, int limitBytes, Consumer<byte[]> onBody) {
+        readAndRetain(
                 exchange,
                 limitBytes,
                 (body, reader) -> {
                     reader.release();
-                    whole.accept(body);
+                    onBody.accept(body);
                 });
     }
 
     /**
      * Collects a body that counts against the budget until it is released.
      *
-     * @param whole takes it with its reader; where it throws, the body is released
+     * @param onBody takes it with its reader; where it throws, the body is released
      */
-    public static void hold(
-            HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> whole) {
+    public static void readAndRetain(
+            HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
         // The consumer needs the reader itself, to give the body's bytes back to the budget.
         BodyReader[] reader = new BodyReader[1];
         // A body for which there is never room is too large, and not worth sending again.
-        long room = exchange.client().share().bytesIn().limit();
+        long quotaBytes = exchange.client().quotas().bytesIn().limit();
         reader[0] =
                 new BodyReader(
                         exchange,
-                        (int) Math.min(limitBytes, room),
+                        (int) Math.min(limitBytes, quotaBytes),
                         body -> {
                             try {
                                 exchange.requireAccess();
-                                whole.accept(body, reader[0]);
+                                onBody.accept(body, reader[0]);
                             } catch (RuntimeException | Error e) {
                                 reader[0].release();
                                 throw e;
@@ -90,29 +90,29 @@ public final class BodyReader {
         reader[0].start();
     }
 
-    public static Problem tooLarge(String what, int limitBytes) {
+    public static Problem tooLarge(String subject, int limitBytes) {
         return Problem.of(
                         ProblemCode.VALUE_TOO_LARGE,
-                        what + " exceeds the value size limit of " + limitBytes + " bytes")
+                        subject + " exceeds the value size limit of " + limitBytes + " bytes")
                 .with("limit", limitBytes);
     }
 
     void start() {
         HttpServerRequest request = exchange.request();
-        String announced = request.getHeader(HttpHeaders.CONTENT_LENGTH);
-        announcedBytes = announced == null ? 0 : Long.parseLong(announced.strip());
-        if (announcedBytes > limitBytes) {
-            exchange.problem(tooLarge("the body of " + announcedBytes + " bytes", limitBytes));
+        String contentLength = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+        declaredBytes = contentLength == null ? 0 : Long.parseLong(contentLength.strip());
+        if (declaredBytes > limitBytes) {
+            exchange.sendProblem(tooLarge("the body of " + declaredBytes + " bytes", limitBytes));
             return;
         }
-        if (announcedBytes > 0 && !grow((int) Math.min(announcedBytes, TRUSTED_BYTES))) {
+        if (declaredBytes > 0 && !grow((int) Math.min(declaredBytes, MAX_PREALLOCATED_BYTES))) {
             return;
         }
         exchange.framing().sendContinue();
-        request.handler(chunk -> exchange.attempt(() -> chunk(chunk)));
-        request.endHandler(_ -> exchange.attempt(this::end));
-        request.exceptionHandler(failure -> giveUp(malformed(failure)));
-        watch();
+        request.handler(chunk -> exchange.runGuarded(() -> onChunk(chunk)));
+        request.endHandler(_ -> exchange.runGuarded(this::onEnd));
+        request.exceptionHandler(failure -> abort(malformed(failure)));
+        scheduleProgressCheck();
     }
 
     /** What is wrong with the body itself, or null where the client has gone. */
@@ -124,42 +124,45 @@ public final class BodyReader {
                 : null;
     }
 
-    private void watch() {
-        int before = length;
+    private void scheduleProgressCheck() {
+        int previousLength = length;
         long millis = exchange.client().slowTimeout().toMillis();
-        Runnable look =
+        Runnable checkProgress =
                 () -> {
-                    if (length - before >= MIN_PROGRESS_BYTES) {
-                        watch();
+                    if (length - previousLength >= MIN_PROGRESS_BYTES) {
+                        scheduleProgressCheck();
                         return;
                     }
-                    giveUp(
+                    abort(
                             Problem.badRequest(
                                     "the body stopped after "
                                             + length
                                             + " bytes: "
                                             + MIN_PROGRESS_BYTES
                                             + " more must arrive within "
-                                            + Quantities.timeText(millis)));
-                    exchange.framing().hangUp();
+                                            + Quantities.formatDuration(millis)));
+                    exchange.framing().disconnect();
                 };
-        slowTimer =
+        progressTimer =
                 exchange.context()
                         .nettyEventLoop()
-                        .schedule(() -> exchange.attempt(look), millis, TimeUnit.MILLISECONDS);
+                        .schedule(
+                                () -> exchange.runGuarded(checkProgress),
+                                millis,
+                                TimeUnit.MILLISECONDS);
     }
 
-    private void chunk(Buffer chunk) {
-        if (over) {
+    private void onChunk(Buffer chunk) {
+        if (isDone) {
             return;
         }
         int total = length + chunk.length();
         if (total > limitBytes) {
-            giveUp(tooLarge("the body", limitBytes));
+            abort(tooLarge("the body", limitBytes));
             return;
         }
         // A body that fills its memory exactly needs no last copy.
-        int maxBytes = total <= announcedBytes ? (int) announcedBytes : limitBytes;
+        int maxBytes = total <= declaredBytes ? (int) declaredBytes : limitBytes;
         if (total > bytes.length && !grow(Math.max(total, Math.min(maxBytes, 2 * bytes.length)))) {
             return;
         }
@@ -170,30 +173,31 @@ public final class BodyReader {
     private boolean grow(int capacity) {
         Problem rejection = tryGrow(capacity);
         if (rejection != null) {
-            giveUp(rejection);
+            abort(rejection);
         }
         return rejection == null;
     }
 
     private @Nullable Problem tryGrow(int capacity) {
-        Problem rejection = exchange.client().share().bytesIn().tryTake(capacity - bytes.length);
+        Problem rejection =
+                exchange.client().quotas().bytesIn().acquireOrGetRejection(capacity - bytes.length);
         if (rejection == null) {
             bytes = Arrays.copyOf(bytes, capacity);
         }
         return rejection;
     }
 
-    private void end() {
-        if (over) {
+    private void onEnd() {
+        if (isDone) {
             return;
         }
-        if (exchange.isOver()) {
-            giveUp(null); // a part of it could not be taken in
+        if (exchange.isDone()) {
+            abort(null); // a part of it could not be taken in
             return;
         }
-        over = true;
-        stopWatching();
-        whole.accept(length == bytes.length ? bytes : Arrays.copyOf(bytes, length));
+        isDone = true;
+        cancelProgressCheck();
+        onBody.accept(length == bytes.length ? bytes : Arrays.copyOf(bytes, length));
     }
 
     /**
@@ -224,15 +228,15 @@ public final class BodyReader {
         }
     }
 
-    private void giveUp(@Nullable Problem problem) {
-        if (over) {
+    private void abort(@Nullable Problem problem) {
+        if (isDone) {
             return;
         }
-        over = true;
-        stopWatching();
+        isDone = true;
+        cancelProgressCheck();
         release();
         if (problem != null) {
-            exchange.problem(problem);
+            exchange.sendProblem(problem);
         } else {
             exchange.abandon();
         }
@@ -240,7 +244,7 @@ public final class BodyReader {
 
     /** The body's bytes are no longer needed, or will be freed by others: they count no more. */
     public void release() {
-        exchange.client().share().bytesIn().giveBack(bytes.length);
+        exchange.client().quotas().bytesIn().release(bytes.length);
         bytes = EMPTY;
     }
 
@@ -251,9 +255,9 @@ public final class BodyReader {
         }
     }
 
-    private void stopWatching() {
-        if (slowTimer != null) {
-            slowTimer.cancel(false);
+    private void cancelProgressCheck() {
+        if (progressTimer != null) {
+            progressTimer.cancel(false);
         }
     }
 }

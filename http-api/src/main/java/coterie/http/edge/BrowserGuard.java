@@ -18,14 +18,15 @@ import org.jspecify.annotations.Nullable;
  */
 public record BrowserGuard(boolean localHostsOnly) {
 
-    public static final CharSequence POLICY =
+    public static final CharSequence CONTENT_SECURITY_POLICY =
             HttpHeaders.createOptimized("Content-Security-Policy");
 
-    private static final CharSequence SITE = HttpHeaders.createOptimized("Sec-Fetch-Site");
-    private static final CharSequence SNIFFING =
+    private static final CharSequence SEC_FETCH_SITE =
+            HttpHeaders.createOptimized("Sec-Fetch-Site");
+    private static final CharSequence CONTENT_TYPE_OPTIONS =
             HttpHeaders.createOptimized("X-Content-Type-Options");
     private static final CharSequence NO_SNIFF = HttpHeaders.createOptimized("nosniff");
-    private static final CharSequence EMBEDDING =
+    private static final CharSequence RESOURCE_POLICY =
             HttpHeaders.createOptimized("Cross-Origin-Resource-Policy");
     private static final CharSequence SAME_ORIGIN = HttpHeaders.createOptimized("same-origin");
 
@@ -39,15 +40,15 @@ public record BrowserGuard(boolean localHostsOnly) {
      * Keeps other origins from embedding a response as a script or an image. Over plain HTTP such a
      * request has no header by which it could be rejected.
      */
-    static void restrict(MultiMap response) {
-        response.set(SNIFFING, NO_SNIFF).set(EMBEDDING, SAME_ORIGIN);
+    static void addSecurityHeaders(MultiMap response) {
+        response.set(CONTENT_TYPE_OPTIONS, NO_SNIFF).set(RESOURCE_POLICY, SAME_ORIGIN);
     }
 
     /**
      * @throws RequestRejectedException where the request may be another page's
      */
     void check(HttpServerRequest request) {
-        String site = request.getHeader(SITE);
+        String site = request.getHeader(SEC_FETCH_SITE);
         String origin = request.getHeader(HttpHeaders.ORIGIN);
         // A link from anywhere may open the console, whose page holds no data and cannot be framed.
         if (site != null
@@ -60,8 +61,8 @@ public record BrowserGuard(boolean localHostsOnly) {
         // A proxy may have changed the Host, so the browser's own word counts where it gives one.
         if (site == null
                 && origin != null
-                && !isOwn(origin, request.authority())
-                && !isOfConsole(request)) {
+                && !isSameOrigin(origin, request.authority())
+                && !isConsoleRequest(request)) {
             throw rejected(
                     "Origin is '"
                             + origin
@@ -80,11 +81,11 @@ public record BrowserGuard(boolean localHostsOnly) {
     }
 
     /** Browsers also send Origin for the console's own modules, which contain no data. */
-    private static boolean isOfConsole(HttpServerRequest request) {
+    private static boolean isConsoleRequest(HttpServerRequest request) {
         return request.headers().contains(CONSOLE) || request.uri().startsWith("/console/");
     }
 
-    private static boolean isOwn(String origin, @Nullable HostAndPort host) {
+    private static boolean isSameOrigin(String origin, @Nullable HostAndPort host) {
         return host != null
                 && (origin.equalsIgnoreCase("http://" + host)
                         || origin.equalsIgnoreCase("https://" + host));

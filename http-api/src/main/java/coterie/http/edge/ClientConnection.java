@@ -21,68 +21,72 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientConnection {
 
-    private static final long LAST_SECONDS = 2;
+    private static final long CLOSE_DELAY_SECONDS = 2;
     private static final AttributeKey<ClientConnection> KEY =
             AttributeKey.valueOf("coterie.client");
 
     private final Channel channel;
     private final String address;
-    private final ClientQuotas.Share share;
+    private final ClientQuotas.QuotaSet quotas;
     private final Duration slowTimeout;
     private @Nullable Problem rejection;
-    private final Counter cutOff;
-    private final HeaderMemoryLimiter heads;
-    private @Nullable String certified;
+    private final Counter forcedCloses;
+    private final HeaderMemoryLimiter headerLimiter;
+    private @Nullable String certificateName;
 
     ClientConnection(
             Channel channel,
             String address,
-            ClientQuotas.Share share,
+            ClientQuotas.QuotaSet quotas,
             Duration slowTimeout,
-            Counter cutOff) {
+            Counter forcedCloses) {
         this.channel = channel;
         this.address = address;
-        this.share = share;
+        this.quotas = quotas;
         this.slowTimeout = slowTimeout;
-        this.cutOff = cutOff;
-        this.heads = new HeaderMemoryLimiter(channel, share.heads(), slowTimeout, this::cutOff);
+        this.forcedCloses = forcedCloses;
+        this.headerLimiter =
+                new HeaderMemoryLimiter(
+                        channel, quotas.headerBytes(), slowTimeout, this::forceClose);
     }
 
     void attach() {
         channel.attr(KEY).set(this);
-        var _ = channel.closeFuture().addListener(_ -> heads.count());
+        var _ = channel.closeFuture().addListener(_ -> headerLimiter.updateUsage());
     }
 
-    static @Nullable ClientConnection on(Channel channel) {
+    static @Nullable ClientConnection attachedTo(Channel channel) {
         return channel.attr(KEY).get();
     }
 
     /** Nothing was read yet. */
-    void begins() {
-        PartialFrameCounter.attach(channel, heads::heldBelow);
+    void onAccepted() {
+        PartialFrameCounter.attach(channel, headerLimiter::addPartialFrameBytes);
     }
 
     /** The handshake of TLS, if there is one, is over. */
-    void speaksHttp() {
-        heads.attach();
+    void onHttpReady() {
+        headerLimiter.attach();
     }
 
     /**
      * Further requests get this problem, and the connection is closed once it has had the time to
      * read that.
      */
-    void condemn(Problem problem) {
+    void rejectAndClose(Problem problem) {
         if (rejection == null) {
             rejection = problem;
-            var _ = channel.eventLoop().schedule(this::cutOff, LAST_SECONDS, TimeUnit.SECONDS);
+            var _ =
+                    channel.eventLoop()
+                            .schedule(this::forceClose, CLOSE_DELAY_SECONDS, TimeUnit.SECONDS);
         }
     }
 
     /** The connection of a request whose head has just ended. */
-    static ClientConnection beginning(HttpServerRequest request) {
+    static ClientConnection forNewRequest(HttpServerRequest request) {
         ClientConnection client = ((ConnectionBase) request.connection()).channel().attr(KEY).get();
         if (request.version() == HttpVersion.HTTP_2) {
-            client.heads.multiplexed(request.headers());
+            client.headerLimiter.onHttp2Request(request.headers());
         }
         return client;
     }
@@ -91,26 +95,26 @@ public final class ClientConnection {
      * Other streams keep a connection of HTTP/2 from being idle, so an answer that nobody reads
      * needs a time-out of its own.
      */
-    void awaitReceipt(Future<Void> answer, long pieces) {
+    void startSendTimeout(Future<Void> sent, long chunks) {
         var timer =
                 channel.eventLoop()
                         .schedule(
-                                this::cutOff,
-                                pieces * slowTimeout.toMillis(),
+                                this::forceClose,
+                                chunks * slowTimeout.toMillis(),
                                 TimeUnit.MILLISECONDS);
-        answer.onComplete(_ -> timer.cancel(false));
+        sent.onComplete(_ -> timer.cancel(false));
     }
 
-    void answered() {
-        heads.answered();
+    void onResponded() {
+        headerLimiter.onResponded();
     }
 
     String address() {
         return address;
     }
 
-    ClientQuotas.Share share() {
-        return share;
+    ClientQuotas.QuotaSet quotas() {
+        return quotas;
     }
 
     public Duration slowTimeout() {
@@ -122,27 +126,27 @@ public final class ClientConnection {
     }
 
     /** The common name in the client's certificate, which TLS has verified; empty without one. */
-    String certified() {
-        if (certified == null) {
+    String certificateName() {
+        if (certificateName == null) {
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             try {
-                certified =
+                certificateName =
                         tls == null
                                 ? ""
                                 : PeerAuthenticator.commonNameOf(
                                         (X509Certificate)
                                                 tls.engine().getSession().getPeerCertificates()[0]);
             } catch (SSLPeerUnverifiedException _) {
-                certified = "";
+                certificateName = "";
             }
         }
-        return certified;
+        return certificateName;
     }
 
     /** Closes below Vert.x, which would wait for a client that does not read. */
-    void cutOff() {
+    void forceClose() {
         if (channel.isOpen()) {
-            cutOff.increment();
+            forcedCloses.increment();
             var _ = channel.pipeline().firstContext().close();
         }
     }

@@ -17,110 +17,119 @@ final class ClientQuotas {
      * So many connections beyond the limit are told why, and asked for the node's health; further
      * ones are just closed.
      */
-    private static final int MAX_SURPLUS = 64;
+    private static final int MAX_EXCESS_CONNECTIONS = 64;
 
     /**
      * The quotas of one address, or of all clients. Headers are counted separately, so that
      * pipelined requests cannot use up the space for their own bodies.
      */
-    record Share(
+    record QuotaSet(
             Quota connections,
             Quota requests,
             Quota watchers,
-            Quota heads,
+            Quota headerBytes,
             Quota bytesIn,
             Quota bytesOut) {}
 
-    private record Account(Share share, int connections) {}
+    private record AddressUsage(QuotaSet quotas, int connections) {}
 
     private final ClientLimits limits;
-    private final int valueBytes;
-    private final Share all;
-    private final Quota surplus = new Quota("connections", MAX_SURPLUS);
-    private final Map<String, Account> accounts = new ConcurrentHashMap<>();
-    private final Counter cutOff;
+    private final int maxValueBytes;
+    private final QuotaSet nodeQuotas;
+    private final Quota excessConnections = new Quota("connections", MAX_EXCESS_CONNECTIONS);
+    private final Map<String, AddressUsage> usageByAddress = new ConcurrentHashMap<>();
+    private final Counter forcedCloses;
 
     /**
-     * @param valueBytes for which there is room whatever the limits say
+     * @param maxValueBytes for which there is room whatever the limits say
      */
-    ClientQuotas(ClientLimits limits, int valueBytes, Meters meters) {
+    ClientQuotas(ClientLimits limits, int maxValueBytes, Meters meters) {
         this.limits = limits;
-        this.valueBytes = valueBytes;
-        this.all =
-                new Share(
+        this.maxValueBytes = maxValueBytes;
+        this.nodeQuotas =
+                new QuotaSet(
                         new Quota("connections", limits.connections()),
                         new Quota("requests", limits.requests()),
                         new Quota("watchers", limits.watchers()),
                         new Quota("request header bytes", limits.bytes()),
-                        new Quota("request body bytes", Math.max(valueBytes, limits.bytes())),
+                        new Quota("request body bytes", Math.max(maxValueBytes, limits.bytes())),
                         new Quota("response bytes", limits.bytes()));
-        meters.gauge("coterie.http.connections", "Client connections", all.connections()::used);
         meters.gauge(
-                "coterie.http.watchers", "Requests that wait for a change", all.watchers()::used);
+                "coterie.http.connections", "Client connections", nodeQuotas.connections()::used);
+        meters.gauge(
+                "coterie.http.watchers",
+                "Requests that wait for a change",
+                nodeQuotas.watchers()::used);
         meters.gauge(
                 "coterie.http.held.bytes",
                 "Bytes of requests and responses in flight",
-                () -> all.heads().used() + all.bytesIn().used() + all.bytesOut().used());
-        this.cutOff =
+                () ->
+                        nodeQuotas.headerBytes().used()
+                                + nodeQuotas.bytesIn().used()
+                                + nodeQuotas.bytesOut().used());
+        this.forcedCloses =
                 meters.counter(
                         "coterie.http.cut.off",
                         "Connections closed for being too many or too slow");
     }
 
     /** A connection counts from the first time that it is asked for until it is closed. */
-    ClientConnection of(Channel channel) {
-        ClientConnection known = ClientConnection.on(channel);
-        return known == null ? count(channel) : known;
+    ClientConnection connectionOf(Channel channel) {
+        ClientConnection existing = ClientConnection.attachedTo(channel);
+        return existing == null ? register(channel) : existing;
     }
 
-    private ClientConnection count(Channel channel) {
+    private ClientConnection register(Channel channel) {
         String address =
                 channel.remoteAddress() instanceof InetSocketAddress remote
                         ? remote.getAddress().getHostAddress()
                         : "";
-        Share share =
-                accounts.compute(
+        QuotaSet quotas =
+                usageByAddress
+                        .compute(
                                 address,
-                                (_, known) ->
-                                        known == null
-                                                ? new Account(part(), 1)
-                                                : new Account(
-                                                        known.share(), known.connections() + 1))
-                        .share();
-        Problem rejection = share.connections().tryTake(1);
+                                (_, existing) ->
+                                        existing == null
+                                                ? new AddressUsage(newClientQuotas(), 1)
+                                                : new AddressUsage(
+                                                        existing.quotas(),
+                                                        existing.connections() + 1))
+                        .quotas();
+        Problem rejection = quotas.connections().acquireOrGetRejection(1);
         ClientConnection client =
-                new ClientConnection(channel, address, share, limits.slowTimeout(), cutOff);
+                new ClientConnection(channel, address, quotas, limits.slowTimeout(), forcedCloses);
         client.attach();
         if (rejection != null) {
-            client.condemn(rejection);
+            client.rejectAndClose(rejection);
         }
         var _ =
                 channel.closeFuture()
                         .addListener(_ ->
-                                accounts.computeIfPresent(
+                                usageByAddress.computeIfPresent(
                                         address,
-                                        (_, known) ->
-                                                known.connections() == 1
+                                        (_, existing) ->
+                                                existing.connections() == 1
                                                         ? null
-                                                        : new Account(
-                                                                share, known.connections() - 1)));
-        if (rejection == null || surplus.tryTake(1) == null) {
-            Quota taken = rejection == null ? share.connections() : surplus;
-            var _ = channel.closeFuture().addListener(_ -> taken.giveBack(1));
+                                                        : new AddressUsage(
+                                                                quotas,
+                                                                existing.connections() - 1)));
+        if (rejection == null || excessConnections.acquireOrGetRejection(1) == null) {
+            Quota acquiredQuota = rejection == null ? quotas.connections() : excessConnections;
+            var _ = channel.closeFuture().addListener(_ -> acquiredQuota.release(1));
         } else {
-            client.cutOff();
+            client.forceClose();
         }
         return client;
     }
 
-    private Share part() {
+    private QuotaSet newClientQuotas() {
         int percent = limits.clientPercent();
-        return new Share(
-                all.connections().part(percent, 1),
-                all.requests().part(percent, 1),
-                all.watchers().part(percent, 1),
-                all.heads().part(percent, 1),
-                all.bytesIn().part(percent, valueBytes),
-                all.bytesOut().part(percent, 1));
+        return new QuotaSet(
+                nodeQuotas.connections().newChild(percent, 1),
+                nodeQuotas.requests().newChild(percent, 1),
+                nodeQuotas.watchers().newChild(percent, 1),
+                nodeQuotas.headerBytes().newChild(percent, 1),
+                nodeQuotas.bytesIn().newChild(percent, maxValueBytes),
+                nodeQuotas.bytesOut().newChild(percent, 1));
     }
 }

@@ -15,14 +15,14 @@ final class DateHeader {
                     .withZone(ZoneOffset.UTC);
 
     private final LongSupplier wallMillis;
-    private volatile Second latest = Second.of(0);
+    private volatile CachedDate latest = CachedDate.of(0);
 
-    private record Second(long number, CharSequence text) {
+    private record CachedDate(long epochSecond, CharSequence text) {
 
-        static Second of(long number) {
-            return new Second(
-                    number,
-                    HttpHeaders.createOptimized(FORMAT.format(Instant.ofEpochSecond(number))));
+        static CachedDate of(long epochSecond) {
+            return new CachedDate(
+                    epochSecond,
+                    HttpHeaders.createOptimized(FORMAT.format(Instant.ofEpochSecond(epochSecond))));
         }
     }
 
@@ -31,12 +31,12 @@ final class DateHeader {
     }
 
     CharSequence now() {
-        long number = Math.floorDiv(wallMillis.getAsLong(), 1000L);
-        Second second = latest;
-        if (second.number != number) {
-            second = Second.of(number);
-            latest = second;
+        long epochSecond = Math.floorDiv(wallMillis.getAsLong(), 1000L);
+        CachedDate cached = latest;
+        if (cached.epochSecond != epochSecond) {
+            cached = CachedDate.of(epochSecond);
+            latest = cached;
         }
-        return second.text;
+        return cached.text;
     }
 }

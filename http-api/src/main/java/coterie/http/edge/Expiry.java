@@ -16,32 +16,35 @@ import org.jspecify.annotations.Nullable;
 /**
  * The expiry that a write asks for: a time to live, a point in time, none, or the bucket's default.
  *
- * @param asSent the client's text, or empty for the bucket's default
+ * @param originalText the client's text, or empty for the bucket's default
  * @param ttlMillis the time to live, or 0 if there is none
- * @param atMillis the point in time, or {@link Value#NEVER}
+ * @param expiresAtMillis the point in time, or {@link Value#NEVER}
  */
-public record Expiry(String asSent, long ttlMillis, long atMillis) {
+public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) {
     public static final CharSequence TTL = HttpHeaders.createOptimized("Coterie-TTL");
     public static final CharSequence EXPIRES = HttpHeaders.createOptimized("Coterie-Expires");
 
-    public static final Expiry OF_BUCKET = new Expiry("", 0, Value.NEVER);
+    public static final Expiry BUCKET_DEFAULT = new Expiry("", 0, Value.NEVER);
 
     private static final Pattern RFC_3339 =
             Pattern.compile(
                     "(?i)\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{1,9})?(Z|[+-]\\d\\d:\\d\\d)");
-    private static final int SHOWN_LENGTH = 80;
-    private static final int MAX_STRAY_BODY_BYTES = 4_096;
+    private static final int MAX_QUOTED_LENGTH = 80;
+    private static final int MAX_UNEXPECTED_BODY_BYTES = 4_096;
 
     /** Parses the headers of a write. */
     public static Expiry of(MultiMap headers) {
         return parse(
-                TTL, HeaderValues.only(headers, TTL), EXPIRES, HeaderValues.only(headers, EXPIRES));
+                TTL,
+                HeaderValues.singleValue(headers, TTL),
+                EXPIRES,
+                HeaderValues.singleValue(headers, EXPIRES));
     }
 
     /** Parses the headers of a touch, which must have one of them. */
     public static Expiry ofTouch(MultiMap headers) {
         Expiry expiry = of(headers);
-        if (expiry.equals(OF_BUCKET)) {
+        if (expiry.equals(BUCKET_DEFAULT)) {
             throw RequestRejectedException.badRequest(
                     "PATCH changes a value's expiry, so it needs " + TTL + " or " + EXPIRES);
         }
@@ -50,18 +53,23 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
 
     /** Parses a pair of headers or fields, whose names appear in the error. */
     public static Expiry parse(
-            CharSequence ttlName, @Nullable String ttl, CharSequence atName, @Nullable String at) {
-        if (ttl != null && at != null) {
+            CharSequence ttlName,
+            @Nullable String ttl,
+            CharSequence expiresAtName,
+            @Nullable String expiresAt) {
+        if (ttl != null && expiresAt != null) {
             throw RequestRejectedException.badRequest(
                     ttlName
                             + " and "
-                            + atName
+                            + expiresAtName
                             + " are both given, but a value has only one expiry");
         }
         if (ttl != null) {
             return new Expiry(ttl, parseTtl(ttlName, ttl), Value.NEVER);
         }
-        return at == null ? OF_BUCKET : new Expiry(at, 0, parseTime(atName, at));
+        return expiresAt == null
+                ? BUCKET_DEFAULT
+                : new Expiry(expiresAt, 0, parseTime(expiresAtName, expiresAt));
     }
 
     /** The time to live in milliseconds, or 0 for {@code none}. */
@@ -71,7 +79,7 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
         }
         long millis;
         try {
-            millis = Quantities.time(text).toMillis();
+            millis = Quantities.parseDuration(text).toMillis();
         } catch (IllegalArgumentException _) {
             millis = 0;
         }
@@ -100,14 +108,16 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
 
     private static RequestRejectedException invalid(
             CharSequence name, String text, String allowed) {
-        return HeaderValues.oneOf(
+        return HeaderValues.invalidValue(
                 name,
-                text.length() > SHOWN_LENGTH ? text.substring(0, SHOWN_LENGTH) + "…" : text,
+                text.length() > MAX_QUOTED_LENGTH
+                        ? text.substring(0, MAX_QUOTED_LENGTH) + "…"
+                        : text,
                 allowed);
     }
 
     /** Rejects the headers in a request on which they would have no effect. */
-    public static void reject(MultiMap headers) {
+    public static void rejectHeaders(MultiMap headers) {
         if (headers.contains(TTL) || headers.contains(EXPIRES)) {
             throw RequestRejectedException.badRequest(
                     (headers.contains(TTL) ? TTL : EXPIRES)
@@ -117,12 +127,13 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
 
     /** The expiry time of a value that is written to the bucket now, or {@link Value#NEVER}. */
     public long resolve(ClusterView cluster, String bucket) {
-        long ttl = asSent.isEmpty() ? cluster.agreed().bucket(bucket).ttlMillis() : ttlMillis;
-        if (ttl != 0 || atMillis != Value.NEVER) {
+        long ttl =
+                originalText.isEmpty() ? cluster.metadata().bucket(bucket).ttlMillis() : ttlMillis;
+        if (ttl != 0 || expiresAtMillis != Value.NEVER) {
             VersionGate.require(cluster, ClusterVersion.V0_3, "expiry");
         }
         if (ttl == 0) {
-            return atMillis;
+            return expiresAtMillis;
         }
         long nowMillis = cluster.clusterMillis();
         if (nowMillis == Value.NO_TIME || nowMillis + ttl > Value.MAX_EXPIRY_MILLIS) {
@@ -133,19 +144,19 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
     }
 
     /** Adds the value's expiry time to the response, if it has one. */
-    public static void announce(HttpExchange exchange, @Nullable Value value) {
+    public static void addResponseHeader(HttpExchange exchange, @Nullable Value value) {
         if (value != null && value.hasExpiry()) {
-            exchange.header(EXPIRES, Json.time(value.expiresAtMillis()));
+            exchange.header(EXPIRES, Json.formatTime(value.expiresAtMillis()));
         }
     }
 
     /** Runs the task once the request has ended without a body. */
-    public static void withoutBody(HttpExchange exchange, Runnable task) {
+    public static void requireEmptyBodyThenRun(HttpExchange exchange, Runnable task) {
         String length = exchange.headers().get(HttpHeaders.CONTENT_LENGTH);
         requireEmpty(length == null ? 0 : Long.parseLong(length.strip()));
         BodyReader.read(
                 exchange,
-                MAX_STRAY_BODY_BYTES,
+                MAX_UNEXPECTED_BODY_BYTES,
                 body -> {
                     requireEmpty(body.length);
                     task.run();

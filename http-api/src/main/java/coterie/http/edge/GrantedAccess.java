@@ -14,22 +14,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrantedAccess {
     private final Supplier<Map<String, Credential>> credentials;
-    private final Supplier<Credential> caller;
+    private final Supplier<Credential> identifyCaller;
     private final List<Consumer<Credential>> checks = new ArrayList<>(1);
-    private Map<String, Credential> checked;
-    private @Nullable Problem loss;
+    private Map<String, Credential> checkedCredentials;
+    private @Nullable Problem denial;
 
     /**
-     * @param checked the credentials by which the caller was identified
-     * @param caller identifies the caller again, or throws {@link RequestRejectedException}
+     * @param checkedCredentials the credentials by which the caller was identified
+     * @param identifyCaller identifies the caller again, or throws {@link RequestRejectedException}
      */
     GrantedAccess(
             Supplier<Map<String, Credential>> credentials,
-            Map<String, Credential> checked,
-            Supplier<Credential> caller) {
+            Map<String, Credential> checkedCredentials,
+            Supplier<Credential> identifyCaller) {
         this.credentials = credentials;
-        this.caller = caller;
-        this.checked = checked;
+        this.identifyCaller = identifyCaller;
+        this.checkedCredentials = checkedCredentials;
     }
 
     /** Adds a check that the caller has passed. It throws {@link RequestRejectedException}. */
@@ -38,17 +38,17 @@ final class GrantedAccess {
     }
 
     /** Why the request has lost its access, or null. A loss is permanent. */
-    @Nullable Problem loss() {
+    @Nullable Problem recheck() {
         Map<String, Credential> current = credentials.get();
-        if (loss == null && !current.equals(checked)) {
+        if (denial == null && !current.equals(checkedCredentials)) {
             try {
-                Credential now = caller.get();
-                checks.forEach(check -> check.accept(now));
+                Credential currentCaller = identifyCaller.get();
+                checks.forEach(check -> check.accept(currentCaller));
             } catch (RequestRejectedException e) {
-                loss = e.problem();
+                denial = e.problem();
             }
         }
-        checked = current;
-        return loss;
+        checkedCredentials = current;
+        return denial;
     }
 }

@@ -27,42 +27,42 @@ import org.jspecify.annotations.Nullable;
 final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
 
     /** About what a decoded request and each of its headers take beside their text. */
-    private static final int REQUEST_BYTES = 768;
+    private static final int REQUEST_OVERHEAD_BYTES = 768;
 
-    private static final int HEADER_BYTES = 128;
+    private static final int HEADER_OVERHEAD_BYTES = 128;
 
     /** An unfinished head may be all short lines, each of which is a header in memory already. */
-    private static final int UNFINISHED_FACTOR = 32;
+    private static final int MEMORY_PER_INCOMPLETE_HEADER_BYTE = 32;
 
     /** A decoder's buffer doubles as it fills. */
-    private static final int BUFFER_FACTOR = 2;
+    private static final int MEMORY_PER_BUFFERED_BYTE = 2;
 
     /** So much is not counted, so that an ordinary request never meets the limit here. */
-    private static final int FREE_BYTES = 4_096;
+    private static final int QUOTA_EXEMPT_BYTES = 4_096;
 
     /** The most that framing takes around a chunk, or between two requests. */
     private static final int FRAMING_BYTES = 12;
 
     private final Channel channel;
-    private final Quota allowance;
+    private final Quota quota;
     private final Duration slowTimeout;
-    private final Runnable cutOff;
-    private long framedBytes;
+    private final Runnable forceClose;
+    private long partialFrameBytes;
     private long undecodedBytes;
     private long decodedBytes;
     private long countedBytes;
-    private int unanswered;
+    private int pendingRequests;
     private boolean hasDecoded;
     private boolean isReading;
     private boolean isInBody;
     private boolean isDraining;
     private @Nullable Future<?> timer;
 
-    HeaderMemoryLimiter(Channel channel, Quota allowance, Duration slowTimeout, Runnable cutOff) {
+    HeaderMemoryLimiter(Channel channel, Quota quota, Duration slowTimeout, Runnable forceClose) {
         this.channel = channel;
-        this.allowance = allowance;
+        this.quota = quota;
         this.slowTimeout = slowTimeout;
-        this.cutOff = cutOff;
+        this.forceClose = forceClose;
     }
 
     void attach() {
@@ -77,7 +77,7 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
                                 @Override
                                 public void channelRead(
                                         ChannelHandlerContext context, Object message) {
-                                    decoded(message);
+                                    onDecoded(message);
                                     context.fireChannelRead(message);
                                 }
                             });
@@ -91,7 +91,7 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         // decoded first.
         if (!isInBody && isOverLimit() && hasManyLines(bytes)) {
             bytes.release();
-            cutOff.run();
+            forceClose.run();
             return;
         }
         undecodedBytes += bytes.readableBytes();
@@ -102,102 +102,108 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         if (hasDecoded) {
             stopTimer();
         }
-        count();
+        updateUsage();
     }
 
-    private void decoded(Object message) {
+    private void onDecoded(Object message) {
         hasDecoded = true;
         isInBody = !(message instanceof LastHttpContent);
         if (message instanceof HttpRequest request) {
             // Their size() counts each name once.
             int lines = 0;
-            for (var all = request.headers().iteratorCharSequence(); all.hasNext(); all.next()) {
+            for (var headers = request.headers().iteratorCharSequence();
+                    headers.hasNext();
+                    headers.next()) {
                 lines++;
             }
-            long text =
+            long textBytes =
                     request.decoderResult() instanceof HttpMessageDecoderResult sizes
                             ? sizes.totalSize() + 2L * (lines + 2)
                             : undecodedBytes;
-            undecodedBytes -= text;
-            hold(text, lines);
+            undecodedBytes -= textBytes;
+            addRequest(textBytes, lines);
         }
-        if (message instanceof HttpContent piece) {
-            int bytes = piece.content().readableBytes();
+        if (message instanceof HttpContent chunk) {
+            int bytes = chunk.content().readableBytes();
             undecodedBytes = Math.max(0, undecodedBytes - bytes - FRAMING_BYTES);
-            decodedBytes += unanswered > 1 ? bytes : 0;
+            decodedBytes += pendingRequests > 1 ? bytes : 0;
         }
         if (isDraining && !isInBody) {
-            answered();
+            onResponded();
         }
     }
 
     /** The decoders of TLS and HTTP/2 hold so many more bytes back, or fewer. */
-    void heldBelow(long bytes) {
-        framedBytes += bytes;
-        count();
+    void addPartialFrameBytes(long bytes) {
+        partialFrameBytes += bytes;
+        updateUsage();
     }
 
     /** A request has come over HTTP/2, which has none waiting behind another. */
-    void multiplexed(MultiMap headers) {
+    void onHttp2Request(MultiMap headers) {
         List<Map.Entry<String, String>> lines = headers.entries();
-        hold(
+        addRequest(
                 lines.stream()
                         .mapToLong(line -> (long) line.getKey().length() + line.getValue().length())
                         .sum(),
                 lines.size());
-        count();
+        updateUsage();
     }
 
-    private void hold(long text, int lines) {
-        unanswered++;
-        decodedBytes += REQUEST_BYTES + text + (long) HEADER_BYTES * lines;
+    private void addRequest(long textBytes, int lines) {
+        pendingRequests++;
+        decodedBytes += REQUEST_OVERHEAD_BYTES + textBytes + (long) HEADER_OVERHEAD_BYTES * lines;
     }
 
     /** Each request gives back the average, which comes to the same in the end. */
-    void answered() {
+    void onResponded() {
         // A rejected request stays in memory while the rest of its body is dropped.
-        isDraining = isInBody && unanswered == 1;
-        if (unanswered > 0 && !isDraining) {
-            decodedBytes -= decodedBytes / unanswered--;
-            count();
+        isDraining = isInBody && pendingRequests == 1;
+        if (pendingRequests > 0 && !isDraining) {
+            decodedBytes -= decodedBytes / pendingRequests--;
+            updateUsage();
         }
     }
 
     /** Brings the allowance and the time-out up to date. */
-    void count() {
+    void updateUsage() {
         if (isReading) {
             return;
         }
-        long unfinished =
-                (long) UNFINISHED_FACTOR * Math.clamp(undecodedBytes, 0, HttpEdge.MAX_HEADER_BYTES)
-                        + BUFFER_FACTOR * framedBytes;
-        long more =
-                (channel.isOpen() ? Math.max(0, unfinished + decodedBytes - FREE_BYTES) : 0)
+        long incompleteBytes =
+                (long) MEMORY_PER_INCOMPLETE_HEADER_BYTE
+                                * Math.clamp(undecodedBytes, 0, HttpEdge.MAX_HEADER_BYTES)
+                        + MEMORY_PER_BUFFERED_BYTE * partialFrameBytes;
+        long deltaBytes =
+                (channel.isOpen()
+                                ? Math.max(0, incompleteBytes + decodedBytes - QUOTA_EXEMPT_BYTES)
+                                : 0)
                         - countedBytes;
-        if (more > 0 && isOverLimit()) {
-            cutOff.run();
+        if (deltaBytes > 0 && isOverLimit()) {
+            forceClose.run();
             return;
         }
-        if (more != 0) {
-            allowance.take(more);
-            countedBytes += more;
+        if (deltaBytes != 0) {
+            quota.forceAcquire(deltaBytes);
+            countedBytes += deltaBytes;
         }
-        if (unfinished == 0 || unanswered > 0 || !channel.isOpen()) {
+        if (incompleteBytes == 0 || pendingRequests > 0 || !channel.isOpen()) {
             stopTimer();
         } else if (timer == null) {
             timer =
                     channel.eventLoop()
-                            .schedule(cutOff, slowTimeout.toMillis(), TimeUnit.MILLISECONDS);
+                            .schedule(forceClose, slowTimeout.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
     /** Whoever alone is over the limit goes on, or a small limit would let no long head through. */
     private boolean isOverLimit() {
-        return allowance.used() > countedBytes && allowance.tryTake(0) != null;
+        return quota.used() > countedBytes && quota.acquireOrGetRejection(0) != null;
     }
 
     private static boolean hasManyLines(ByteBuf bytes) {
-        return bytes.toString(ISO_8859_1).lines().count() > FREE_BYTES / HEADER_BYTES;
+        return bytes.toString(ISO_8859_1).lines().count()
+                > QUOTA_EXEMPT_BYTES / HEADER_OVERHEAD_BYTES;
     }
 
     private void stopTimer() {

@@ -15,7 +15,7 @@ public final class HeaderValues {
     public static final int MAX_TIMEOUT_MS = 60_000;
 
     /** As far as a number counts that has more digits than any allowed one. */
-    private static final int FAR_OUT = 1_000_000_000;
+    private static final int SATURATED_VALUE = 1_000_000_000;
 
     private HeaderValues() {}
 
@@ -25,11 +25,11 @@ public final class HeaderValues {
      * @throws RequestRejectedException where that is out of range
      */
     public static long timeoutNanos(MultiMap headers) {
-        String timeout = only(headers, TIMEOUT_MS);
+        String timeout = singleValue(headers, TIMEOUT_MS);
         int millis =
                 timeout == null
                         ? DEFAULT_TIMEOUT_MS
-                        : number(TIMEOUT_MS, timeout, "1 to " + MAX_TIMEOUT_MS);
+                        : parseInt(TIMEOUT_MS, timeout, "1 to " + MAX_TIMEOUT_MS);
         if (millis < 1 || millis > MAX_TIMEOUT_MS) {
             throw RequestRejectedException.badRequest(
                     TIMEOUT_MS + " is " + timeout + ", but must be from 1 to " + MAX_TIMEOUT_MS);
@@ -41,7 +41,7 @@ public final class HeaderValues {
      * The header's value, or null. Two of them contradict each other or are a mistake, and to take
      * either would answer with a guarantee that the client may not have meant.
      */
-    public static @Nullable String only(MultiMap headers, CharSequence name) {
+    public static @Nullable String singleValue(MultiMap headers, CharSequence name) {
         String text = headers.get(name);
         if (text != null && headers.getAll(name).size() > 1) {
             throw RequestRejectedException.badRequest(name + " is given more than once");
@@ -50,34 +50,35 @@ public final class HeaderValues {
     }
 
     /** The number, or one that is far out of any range where it has too many digits. */
-    public static int number(CharSequence header, String text, String allowed) {
+    public static int parseInt(CharSequence header, String text, String allowed) {
         boolean negative = text.startsWith("-");
         int value = 0;
         for (int i = negative ? 1 : 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c < '0' || c > '9') {
-                throw oneOf(header, text, allowed);
+                throw invalidValue(header, text, allowed);
             }
-            value = value >= FAR_OUT / 10 ? FAR_OUT : value * 10 + (c - '0');
+            value = value >= SATURATED_VALUE / 10 ? SATURATED_VALUE : value * 10 + (c - '0');
         }
         if (text.length() == (negative ? 1 : 0)) {
-            throw oneOf(header, text, allowed);
+            throw invalidValue(header, text, allowed);
         }
         return negative ? -value : value;
     }
 
-    public static RequestRejectedException oneOf(CharSequence header, String text, String allowed) {
+    public static RequestRejectedException invalidValue(
+            CharSequence header, String text, String allowed) {
         return RequestRejectedException.badRequest(
                 header + " is '" + text + "', but must be " + allowed);
     }
 
     /** Whether {@code If-None-Match} says that the client has what the tag names. */
-    public static boolean isKnown(HttpExchange exchange, String tag) {
-        return listsTag(listed(exchange, HttpHeaders.IF_NONE_MATCH), tag);
+    public static boolean matchesIfNoneMatch(HttpExchange exchange, String tag) {
+        return matchesEntityTag(joinedValues(exchange, HttpHeaders.IF_NONE_MATCH), tag);
     }
 
     /** A list may come in several lines, which mean the same as one (RFC 9110, §5.3). */
-    public static @Nullable String listed(HttpExchange exchange, CharSequence header) {
+    public static @Nullable String joinedValues(HttpExchange exchange, CharSequence header) {
         String first = exchange.headers().get(header);
         if (first == null) {
             return null;
@@ -93,7 +94,7 @@ public final class HeaderValues {
      * @param condition the text of {@code If-Match} or {@code If-None-Match}, or null where there
      *     is none
      */
-    public static boolean listsTag(@Nullable String condition, String tag) {
+    public static boolean matchesEntityTag(@Nullable String condition, String tag) {
         return condition != null && (condition.strip().equals("*") || condition.contains(tag));
     }
 }

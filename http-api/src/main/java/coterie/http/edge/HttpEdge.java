@@ -48,7 +48,7 @@ public final class HttpEdge {
      */
     static final int READ_AHEAD_BYTES = 64 * 1024;
 
-    private static final RecvByteBufAllocator READS =
+    private static final RecvByteBufAllocator READ_ALLOCATOR =
             new AdaptiveRecvByteBufAllocator(64, 2048, READ_AHEAD_BYTES).maxMessagesPerRead(1);
 
     /** How long what is still on its way is awaited before an invalid request is answered. */
@@ -58,8 +58,8 @@ public final class HttpEdge {
 
     private final RequestMeter meter;
     private final AdmissionControl admission;
-    private final RequestTelemetry.Sinks audience;
-    private final ClientQuotas clients;
+    private final RequestTelemetry.Sinks sinks;
+    private final ClientQuotas clientQuotas;
     private final Vertx vertx;
     private final Duration idleTimeout;
     private final RouterBuilder routes;
@@ -84,23 +84,23 @@ public final class HttpEdge {
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
         this.admission = new AdmissionControl(meter);
-        this.audience =
-                new RequestTelemetry.Sinks(meter, cluster, spans, new UnknownHeaders(headers));
-        this.clients = new ClientQuotas(limits, maxValueBytes, meters);
-        RequestFilter reception =
+        this.sinks = new RequestTelemetry.Sinks(meter, cluster, spans, new UnknownHeaders(headers));
+        this.clientQuotas = new ClientQuotas(limits, maxValueBytes, meters);
+        RequestFilter filter =
                 new RequestFilter(
                         new BrowserGuard(access.localHostsOnly()),
                         new Authentication(vertx, cluster, access.rootTokens(), meters));
-        this.routes = new RouterBuilder(vertx, audience, reception);
+        this.routes = new RouterBuilder(vertx, sinks, filter);
     }
 
     /**
      * A server for this API, which is still to be bound.
      *
      * @param tls null for plain HTTP
-     * @param opened told of each connection
+     * @param onConnection told of each connection
      */
-    public HttpServer server(@Nullable ServerSSLOptions tls, Consumer<HttpConnection> opened) {
+    public HttpServer createServer(
+            @Nullable ServerSSLOptions tls, Consumer<HttpConnection> onConnection) {
         HttpServerOptions options =
                 new HttpServerOptions()
                         .setMaxHeaderSize(MAX_HEADER_BYTES)
@@ -133,26 +133,26 @@ public final class HttpEdge {
                 .invalidRequestHandler(this::handleInvalid)
                 .connectionHandler(connection -> {
                     Channel channel = ((ConnectionBase) connection).channel();
-                    channel.config().setRecvByteBufAllocator(READS);
-                    opened.accept(connection);
-                    clients.of(channel).speaksHttp();
+                    channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
+                    onConnection.accept(connection);
+                    clientQuotas.connectionOf(channel).onHttpReady();
                 });
     }
 
     /** Counts a connection on which nothing was read yet, so that its TLS has limits, too. */
-    public void accepted(Channel channel) {
-        channel.config().setRecvByteBufAllocator(READS);
-        clients.of(channel).begins();
+    public void onAccepted(Channel channel) {
+        channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
+        clientQuotas.connectionOf(channel).onAccepted();
     }
 
     /** How many requests have begun and not ended. */
-    public int running() {
-        return meter.running();
+    public int requestsInFlight() {
+        return meter.requestsInFlight();
     }
 
     /** How many answers are on their way out. */
-    public int leaving() {
-        return meter.leaving();
+    public int unsentResponses() {
+        return meter.unsentResponses();
     }
 
     /** Where an API adds its paths, before any server is bound. */
@@ -173,14 +173,14 @@ public final class HttpEdge {
         rpc = api;
     }
 
-    private @Nullable RpcApi rpcOf(HttpServerRequest request) {
+    private @Nullable RpcApi rpcApiFor(HttpServerRequest request) {
         return request.method().equals(HttpMethod.POST) && "/".equals(request.path()) ? rpc : null;
     }
 
     private void handle(HttpServerRequest request) {
-        RpcApi api = rpcOf(request);
+        RpcApi api = rpcApiFor(request);
         if (api == null) {
-            simplifyHost(request.headers());
+            replaceIpv6Host(request.headers());
             routes.router().handle(request);
         } else {
             handle(request, api);
@@ -190,27 +190,27 @@ public final class HttpEdge {
     /** Bypasses the router, which would first try the pattern of every other path. */
     private void handle(HttpServerRequest request, RpcApi api) {
         String host = request.getHeader(HttpHeaders.HOST);
-        simplifyHost(request.headers());
+        replaceIpv6Host(request.headers());
         RouterBuilder.Endpoint endpoint =
                 (exchange, target) -> {
-                    target.parameters(Set.of());
+                    target.parseAllowedParameters(Set.of());
                     if (request.authority() == null) {
-                        RouterBuilder.unroutable(exchange, target);
+                        RouterBuilder.rejectUnroutable(exchange, target);
                     } else {
                         // HTTP/2 has an authority instead of the header.
                         api.serve(exchange, host == null ? request.authority().toString() : host);
                     }
                 };
-        HttpExchange exchange = new HttpExchange(request, api.operation(request), audience);
+        HttpExchange exchange = new HttpExchange(request, api.operation(request), sinks);
         exchange.formatErrorsWith(api::reject);
-        exchange.attempt(() -> routes.filter().receive(exchange, endpoint));
+        exchange.runGuarded(() -> routes.filter().receive(exchange, endpoint));
     }
 
     /**
      * Vert.x rejects a Host with a zone or a mapped IPv4 address ({@code [fe80::1%eth0]}, {@code
      * [::ffff:10.0.0.1]}). Nothing here depends on which it is.
      */
-    private static void simplifyHost(MultiMap headers) {
+    private static void replaceIpv6Host(MultiMap headers) {
         String host = headers.get(HttpHeaders.HOST);
         int end = host == null || !host.startsWith("[") ? -1 : host.indexOf(']');
         if (end > 0 && NetUtil.isValidIpV6Address(host.substring(1, end))) {
@@ -236,17 +236,19 @@ public final class HttpEdge {
                             Problem.badRequest(
                                     "this is not a well-formed HTTP request: " + reason(cause));
                 };
-        HttpExchange exchange = new HttpExchange(request, ApiOperation.OTHER, audience);
-        RpcApi api = rpcOf(request);
+        HttpExchange exchange = new HttpExchange(request, ApiOperation.OTHER, sinks);
+        RpcApi api = rpcApiFor(request);
         if (api != null) {
             exchange.formatErrorsWith(api::reject);
         }
-        exchange.framing().announceEnd();
+        exchange.framing().setConnectionClose();
         // What is still on its way is read and dropped meanwhile; a close at once would reset the
         // connection.
         exchange.context()
                 .owner()
-                .setTimer(LINGER_MILLIS, _ -> exchange.attempt(() -> exchange.problem(problem)));
+                .setTimer(
+                        LINGER_MILLIS,
+                        _ -> exchange.runGuarded(() -> exchange.sendProblem(problem)));
     }
 
     private static String reason(Throwable cause) {

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * One HTTP request and its response.
  *
  * <p>An exchange is confined to its connection's event loop. Callbacks from other threads return to
- * it through {@link #onLoop}. Responding to a client that has disconnected has no effect.
+ * it through {@link #runOnEventLoop}. Responding to a client that has disconnected has no effect.
  *
- * <p>Every step towards the response runs in {@link #attempt}, so an exception fails only this
+ * <p>Every step towards the response runs in {@link #runGuarded}, so an exception fails only this
  * request, with {@code 500}. By contrast, an exception in a shard's own work indicates corrupt
  * state, and stops the node.
  */
@@ -38,10 +38,10 @@ public final class HttpExchange implements Completable<Void> {
      * Longer bodies leave in pieces of this size, each of which is a sign of life where a client
      * takes minutes for them all.
      */
-    public static final int PIECE_BYTES = 256 * 1024;
+    public static final int CHUNK_BYTES = 256 * 1024;
 
     /** Counted in the place of a status where the client has gone before an answer. */
-    private static final int CLIENT_GONE = 0;
+    private static final int CLIENT_DISCONNECTED = 0;
 
     static final CharSequence PROBLEM_TYPE = HttpHeaders.createOptimized(Problem.CONTENT_TYPE);
     public static final CharSequence JSON_TYPE = HttpHeaders.createOptimized(Json.CONTENT_TYPE);
@@ -54,28 +54,27 @@ public final class HttpExchange implements Completable<Void> {
     private final HttpServerResponse response;
     private final ContextInternal context;
     private final RequestMeter meter;
-    private final RequestTelemetry report;
+    private final RequestTelemetry telemetry;
     private final ClientConnection client;
-    private final Framing framing;
-    private final boolean head;
-    private BiConsumer<HttpExchange, Problem> errorFormat = HttpExchange::sendProblemDocument;
-    private @Nullable Runnable afterWaiting;
+    private final BodyFraming framing;
+    private final boolean isHead;
+    private BiConsumer<HttpExchange, Problem> errorWriter = HttpExchange::sendProblemDocument;
+    private @Nullable Runnable watcherCleanUp;
     private @Nullable GrantedAccess access;
-    private boolean hasPlace;
+    private boolean hasRequestSlot;
     private boolean finished;
-    private boolean hasTag;
-    private long leavingBytes;
+    private boolean hasEntityTag;
+    private long unsentBytes;
 
-    HttpExchange(
-            HttpServerRequest request, ApiOperation operation, RequestTelemetry.Sinks audience) {
+    HttpExchange(HttpServerRequest request, ApiOperation operation, RequestTelemetry.Sinks sinks) {
         this.request = request;
         this.response = request.response();
         this.context = ((HttpServerRequestInternal) request).context();
-        this.meter = audience.meter();
-        this.client = ClientConnection.beginning(request);
-        this.framing = new Framing(request, context);
-        this.report = new RequestTelemetry(audience, request, operation);
-        this.head = request.method().equals(HttpMethod.HEAD);
+        this.meter = sinks.meter();
+        this.client = ClientConnection.forNewRequest(request);
+        this.framing = new BodyFraming(request, context);
+        this.telemetry = new RequestTelemetry(sinks, request, operation);
+        this.isHead = request.method().equals(HttpMethod.HEAD);
     }
 
     public HttpServerRequest request() {
@@ -91,7 +90,7 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     boolean isHead() {
-        return head;
+        return isHead;
     }
 
     public ContextInternal context() {
@@ -106,12 +105,12 @@ public final class HttpExchange implements Completable<Void> {
         return meter;
     }
 
-    public Framing framing() {
+    public BodyFraming framing() {
         return framing;
     }
 
-    public RequestTelemetry report() {
-        return report;
+    public RequestTelemetry telemetry() {
+        return telemetry;
     }
 
     /**
@@ -119,49 +118,49 @@ public final class HttpExchange implements Completable<Void> {
      *
      * @throws RequestRejectedException where they are too many
      */
-    void takePlace() {
-        Problem rejection = client.share().requests().tryTake(1);
+    void acquireRequestSlot() {
+        Problem rejection = client.quotas().requests().acquireOrGetRejection(1);
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
-        hasPlace = true;
+        hasRequestSlot = true;
     }
 
-    void grant(GrantedAccess granted) {
+    void setGrantedAccess(GrantedAccess granted) {
         access = granted;
     }
 
     /** Runs a check of the caller now, and again if the cluster's credentials change. */
     void authorize(Consumer<Credential> check) {
-        check.accept(report.caller());
+        check.accept(telemetry.caller());
         if (access != null) {
             access.add(check);
         }
     }
 
     /** Why the caller may no longer make this request, or null if it still may. */
-    public @Nullable Problem lostAccess() {
-        Problem loss = access == null ? null : access.loss();
-        if (loss != null) {
-            report.lostAccess();
+    public @Nullable Problem recheckAccess() {
+        Problem denial = access == null ? null : access.recheck();
+        if (denial != null) {
+            telemetry.markAccessLost();
         }
-        return loss;
+        return denial;
     }
 
     /**
-     * Throws {@link RequestRejectedException} if the caller has {@linkplain #lostAccess lost
+     * Throws {@link RequestRejectedException} if the caller has {@linkplain #recheckAccess lost
      * access}.
      */
     public void requireAccess() {
-        Problem loss = lostAccess();
-        if (loss != null) {
-            throw new RequestRejectedException(loss);
+        Problem denial = recheckAccess();
+        if (denial != null) {
+            throw new RequestRejectedException(denial);
         }
     }
 
     /** Throws {@link RequestRejectedException} while unsent responses exceed their limit. */
-    public void requireRoomForResponse() {
-        Problem rejection = client.share().bytesOut().tryTake(0);
+    public void requireResponseCapacity() {
+        Problem rejection = client.quotas().bytesOut().acquireOrGetRejection(0);
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
@@ -173,16 +172,16 @@ public final class HttpExchange implements Completable<Void> {
      * @param cleanUp runs once, when the request has its response or its client has gone
      * @throws RequestRejectedException if there are too many watchers
      */
-    public void becomeWatcher(Runnable cleanUp) {
-        Problem rejection = client.share().watchers().tryTake(1);
+    public void moveToWatcherQuota(Runnable cleanUp) {
+        Problem rejection = client.quotas().watchers().acquireOrGetRejection(1);
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
-        if (hasPlace) {
-            hasPlace = false;
-            client.share().requests().giveBack(1);
+        if (hasRequestSlot) {
+            hasRequestSlot = false;
+            client.quotas().requests().release(1);
         }
-        afterWaiting = cleanUp;
+        watcherCleanUp = cleanUp;
         response.closeHandler(_ -> abandon());
     }
 
@@ -191,8 +190,8 @@ public final class HttpExchange implements Completable<Void> {
      * reader.
      */
     void resume(Runnable task) {
-        onLoop(() -> {
-            if (isOver()) {
+        runOnEventLoop(() -> {
+            if (isDone()) {
                 abandon();
             } else {
                 request.resume();
@@ -202,39 +201,39 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /** Has a worker do what would hold the loop up, and goes on with its result. */
-    public <T> void afterBlocking(Callable<T> work, Consumer<T> next) {
+    public <T> void runBlocking(Callable<T> work, Consumer<T> onResult) {
         context.executeBlocking(work, false)
                 .onComplete(
-                        result -> onLoop(() -> next.accept(result)),
-                        failure -> onLoop(() -> failed(failure)));
+                        result -> runOnEventLoop(() -> onResult.accept(result)),
+                        failure -> runOnEventLoop(() -> handleFailure(failure)));
     }
 
     /**
      * Attempts the task on the connection's event loop, behind what waits there, so that messages
      * to replicas leave first.
      */
-    public void onLoop(Runnable task) {
-        context.nettyEventLoop().execute(() -> attempt(task));
+    public void runOnEventLoop(Runnable task) {
+        context.nettyEventLoop().execute(() -> runGuarded(task));
     }
 
     /**
      * The same for a task that answers with so many bytes. Many may wait for one turn, so large
      * ones count as answers meanwhile, and are rejected beyond their limit.
      */
-    public void onLoop(long bytes, Runnable task) {
-        if (bytes < PIECE_BYTES) {
-            onLoop(task);
+    public void runOnEventLoop(long bytes, Runnable task) {
+        if (bytes < CHUNK_BYTES) {
+            runOnEventLoop(task);
             return;
         }
-        Quota answers = client.share().bytesOut();
-        Problem rejection = answers.tryTake(0);
+        Quota responseQuota = client.quotas().bytesOut();
+        Problem rejection = responseQuota.acquireOrGetRejection(0);
         if (rejection != null) {
-            onLoop(() -> problem(rejection));
+            runOnEventLoop(() -> sendProblem(rejection));
             return;
         }
-        answers.take(bytes);
-        onLoop(() -> {
-            answers.giveBack(bytes);
+        responseQuota.forceAcquire(bytes);
+        runOnEventLoop(() -> {
+            responseQuota.release(bytes);
             task.run();
         });
     }
@@ -243,29 +242,29 @@ public final class HttpExchange implements Completable<Void> {
      * Runs a step towards the answer, on the connection's event loop. One that rejects the request,
      * or that the node fails on, becomes the answer itself.
      */
-    public void attempt(Runnable task) {
+    public void runGuarded(Runnable task) {
         try {
             task.run();
         } catch (Throwable failure) {
-            failed(failure);
+            handleFailure(failure);
         }
     }
 
     /** The request is rejected, or the node itself failed on it. */
-    public void failed(Throwable failure) {
+    public void handleFailure(Throwable failure) {
         if (failure instanceof RequestRejectedException rejected) {
-            problem(rejected.problem());
+            sendProblem(rejected.problem());
             return;
         }
-        report.failed(failure);
-        if (!isOver() && !response.headWritten()) {
+        telemetry.logFailure(failure);
+        if (!isDone() && !response.headWritten()) {
             response.headers().clear(); // they spoke of another answer
         }
-        problem(Problem.internal());
+        sendProblem(Problem.internal());
     }
 
     /** Whether an answer was given, or nobody is there to read one. */
-    public boolean isOver() {
+    public boolean isDone() {
         return response.ended() || response.closed();
     }
 
@@ -279,124 +278,124 @@ public final class HttpExchange implements Completable<Void> {
      * tag each time, so that what it serves is as fresh and rests on as many replicas as was asked
      * for. Nothing else is kept by anybody.
      */
-    public HttpExchange tag(String tag) {
-        hasTag = true;
+    public HttpExchange entityTag(String tag) {
+        hasEntityTag = true;
         return header(HttpHeaders.ETAG, tag);
     }
 
     /** Answers with a status alone. */
     public void end(int status) {
-        if (!isOver()) {
-            head(status);
-            leaves(response.end(), 0);
+        if (!isDone()) {
+            prepareHeaders(status);
+            trackUnsent(response.end(), 0);
         }
-        finished(status);
+        markFinished(status);
     }
 
     /** Answers with a body, or for HEAD with its length. The bytes are handed over. */
     public void end(int status, CharSequence contentType, byte[] body) {
-        Problem rejection = status < 400 ? rejectionOfRead(body.length) : null;
+        Problem rejection = status < 400 ? checkReadResponse(body.length) : null;
         if (rejection != null) {
             response.headers().clear();
-            problem(rejection);
+            sendProblem(rejection);
             return;
         }
         respond(status, contentType, body);
-        finished(status);
+        markFinished(status);
     }
 
     /** Only a read can be rejected this late, because a write must report what it has done. */
-    private @Nullable Problem rejectionOfRead(int bytes) {
-        if (!method().equals(HttpMethod.GET) && report.operation() != ApiOperation.SNAPSHOT) {
+    private @Nullable Problem checkReadResponse(int bytes) {
+        if (!method().equals(HttpMethod.GET) && telemetry.operation() != ApiOperation.SNAPSHOT) {
             return null;
         }
-        Problem loss = lostAccess();
-        return loss != null || bytes <= SMALL_RESPONSE_BYTES
-                ? loss
-                : client.share().bytesOut().tryTake(0);
+        Problem denial = recheckAccess();
+        return denial != null || bytes <= SMALL_RESPONSE_BYTES
+                ? denial
+                : client.quotas().bytesOut().acquireOrGetRejection(0);
     }
 
     private void respond(int status, CharSequence contentType, byte[] body) {
-        if (!isOver()) {
-            head(status);
+        if (!isDone()) {
+            prepareHeaders(status);
             response.headers().set(HttpHeaders.CONTENT_TYPE, contentType);
             response.headers().set(HttpHeaders.CONTENT_LENGTH, Integer.toString(body.length));
-            leaves(head ? response.end() : send(body), head ? 0 : body.length);
+            trackUnsent(isHead ? response.end() : send(body), isHead ? 0 : body.length);
         }
     }
 
     /** What every answer says. */
-    public void head(int status) {
-        report.answers(status, response.headers());
+    public void prepareHeaders(int status) {
+        telemetry.addResponseHeaders(status, response.headers());
         if (status != 204) {
-            BrowserGuard.restrict(response.headers());
+            BrowserGuard.addSecurityHeaders(response.headers());
         }
         response.setStatusCode(status);
         response.headers()
                 .set(HttpHeaders.DATE, DATE.now())
-                .set(HttpHeaders.CACHE_CONTROL, hasTag && status < 400 ? NO_CACHE : NO_STORE);
+                .set(HttpHeaders.CACHE_CONTROL, hasEntityTag && status < 400 ? NO_CACHE : NO_STORE);
     }
 
     private Future<Void> send(byte[] body) {
         int from = 0;
-        for (; body.length - from > PIECE_BYTES; from += PIECE_BYTES) {
-            var _ = response.write(piece(body, from, PIECE_BYTES));
+        for (; body.length - from > CHUNK_BYTES; from += CHUNK_BYTES) {
+            var _ = response.write(wrap(body, from, CHUNK_BYTES));
         }
-        return response.end(piece(body, from, body.length - from));
+        return response.end(wrap(body, from, body.length - from));
     }
 
-    static Buffer piece(byte[] body, int from, int length) {
+    static Buffer wrap(byte[] body, int from, int length) {
         return BufferInternal.buffer(Unpooled.wrappedBuffer(body, from, length));
     }
 
-    private void leaves(Future<Void> answer, long bytes) {
-        if (!answer.isComplete()) {
-            meter.leaves();
-            leavingBytes = bytes;
-            client.share().bytesOut().take(bytes);
-            answer.onComplete(this);
+    private void trackUnsent(Future<Void> sent, long bytes) {
+        if (!sent.isComplete()) {
+            meter.recordResponseQueued();
+            unsentBytes = bytes;
+            client.quotas().bytesOut().forceAcquire(bytes);
+            sent.onComplete(this);
             if (framing.isMultiplexed()) {
-                client.awaitReceipt(answer, 1 + bytes / PIECE_BYTES);
+                client.startSendTimeout(sent, 1 + bytes / CHUNK_BYTES);
             }
         }
     }
 
     /** The last byte of the answer has left, or never will. */
     @Override
-    public void complete(@Nullable Void nothing, @Nullable Throwable failure) {
-        meter.left();
-        client.share().bytesOut().giveBack(leavingBytes);
+    public void complete(@Nullable Void unused, @Nullable Throwable failure) {
+        meter.recordResponseSent();
+        client.quotas().bytesOut().release(unsentBytes);
     }
 
     /** Nobody is there to read an answer. */
     public void abandon() {
-        finished(CLIENT_GONE);
+        markFinished(CLIENT_DISCONNECTED);
     }
 
     /** Counts the request as answered, once. */
-    public void finished(int status) {
+    public void markFinished(int status) {
         if (!finished) {
             finished = true;
-            if (hasPlace) {
-                client.share().requests().giveBack(1);
+            if (hasRequestSlot) {
+                client.quotas().requests().release(1);
             }
-            if (afterWaiting != null) {
-                client.share().watchers().giveBack(1);
-                afterWaiting.run();
+            if (watcherCleanUp != null) {
+                client.quotas().watchers().release(1);
+                watcherCleanUp.run();
             }
-            client.answered();
-            report.ended(status);
+            client.onResponded();
+            telemetry.recordEnd(status);
         }
     }
 
     /** Answers with a JSON document. */
-    public void json(int status, Object document) {
+    public void sendJson(int status, Object document) {
         end(status, JSON_TYPE, Json.bytes(document));
     }
 
     /** Answers with a problem. */
-    public void problem(Problem problem) {
-        if (isOver()) {
+    public void sendProblem(Problem problem) {
+        if (isDone()) {
             abandon();
             return;
         }
@@ -404,15 +403,15 @@ public final class HttpExchange implements Completable<Void> {
             endStream(problem);
             return;
         }
-        meter.rejected(problem.code());
+        meter.recordRejection(problem.code());
         problem.headers().forEach(this::header);
         framing.reject(
                 problem.code() == ProblemCode.VALUE_TOO_LARGE,
-                () -> errorFormat.accept(this, problem));
+                () -> errorWriter.accept(this, problem));
     }
 
     void formatErrorsWith(BiConsumer<HttpExchange, Problem> format) {
-        errorFormat = format;
+        errorWriter = format;
     }
 
     private void sendProblemDocument(Problem problem) {
@@ -421,39 +420,39 @@ public final class HttpExchange implements Completable<Void> {
             respond(
                     200,
                     ServerSentEvents.CONTENT_TYPE,
-                    ServerSentEvents.problem(
+                    ServerSentEvents.problemEvent(
                             problem, request.getHeader(ServerSentEvents.LAST_EVENT_ID)));
         } else {
             respond(problem.code().status(), PROBLEM_TYPE, problem.toJson());
         }
-        finished(problem.code().status());
+        markFinished(problem.code().status());
     }
 
     /** Whether the client has requested Server-Sent Events from a route that has them. */
     public boolean isEventStream() {
-        return report.operation() == ApiOperation.CHANGES
-                && ServerSentEvents.areAccepted(headers());
+        return telemetry.operation() == ApiOperation.CHANGES
+                && ServerSentEvents.isAcceptedByClient(headers());
     }
 
     /** Other streams have no way to say why they end, and a stalled client would not read it. */
     private void endStream(Problem problem) {
         if (!isEventStream() || response.writeQueueFull()) {
-            framing.hangUp();
+            framing.disconnect();
             abandon();
             return;
         }
-        meter.rejected(problem.code());
-        byte[] event = ServerSentEvents.problem(problem, null);
-        leaves(endParts(event), event.length);
-        finished(200);
+        meter.recordRejection(problem.code());
+        byte[] event = ServerSentEvents.problemEvent(problem, null);
+        trackUnsent(sendLastPart(event), event.length);
+        markFinished(200);
     }
 
     /** Sends the last part of a body of unknown length. */
-    Future<Void> endParts(byte[] part) {
-        Future<Void> sent = response.end(piece(part, 0, part.length));
+    Future<Void> sendLastPart(byte[] part) {
+        Future<Void> sent = response.end(wrap(part, 0, part.length));
         if (request.version() == HttpVersion.HTTP_1_0) {
             // Without chunks, only the end of the connection marks the end of the body.
-            sent.onComplete(_ -> framing.hangUp());
+            sent.onComplete(_ -> framing.disconnect());
         }
         return sent;
     }

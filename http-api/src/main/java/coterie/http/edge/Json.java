@@ -34,20 +34,21 @@ public final class Json {
     /** Trees are printed and compared recursively. Stored values never become trees. */
     private static final int MAX_TREE_DEPTH = 32;
 
-    private static final JsonFactory TREES =
+    private static final JsonFactory TREE_FACTORY =
             FACTORY.rebuild()
                     .streamReadConstraints(
                             StreamReadConstraints.builder().maxNestingDepth(MAX_TREE_DEPTH).build())
                     .build();
 
-    private static final ObjectReader OBJECTS =
-            new JsonMapper(TREES)
+    private static final ObjectReader OBJECT_READER =
+            new JsonMapper(TREE_FACTORY)
                     .reader()
                     .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
     /** Within the parser's messages: it names its own settings where it has no file to name. */
-    private static final Pattern SOURCE = Pattern.compile("\\[Source: [^\\]]*; (line: [^\\]]*)]");
+    private static final Pattern SOURCE_LOCATION =
+            Pattern.compile("\\[Source: [^\\]]*; (line: [^\\]]*)]");
 
     /** The parser's references to its own settings and classes, which no client can change. */
     private static final Pattern PARSER_ADVICE =
@@ -55,14 +56,14 @@ public final class Json {
                     "(: enable `| \\(consider enabling `| \\(not recognized as one| \\(bound as `).*"
                             + "|, from `StreamReadConstraints[^`]*`");
 
-    private static final DateTimeFormatter MILLIS =
+    private static final DateTimeFormatter TIME_FORMAT =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 
     private Json() {}
 
     /** A time in RFC 3339, with milliseconds. */
-    public static String time(long millis) {
-        return MILLIS.format(Instant.ofEpochMilli(millis));
+    public static String formatTime(long millis) {
+        return TIME_FORMAT.format(Instant.ofEpochMilli(millis));
     }
 
     /** The bytes of a document made of records, maps, lists, texts and numbers. */
@@ -79,21 +80,21 @@ public final class Json {
      *
      * @throws RequestRejectedException where they are none, or name a member twice
      */
-    public static JsonNode object(byte[] bytes) {
-        JsonNode read;
+    public static JsonNode parseObject(byte[] bytes) {
+        JsonNode tree;
         try {
-            read = OBJECTS.readTree(bytes);
+            tree = OBJECT_READER.readTree(bytes);
         } catch (IOException e) {
             throw notJson(e);
         }
-        if (!read.isObject()) {
+        if (!tree.isObject()) {
             throw RequestRejectedException.badRequest("the body must be a JSON object");
         }
-        return read;
+        return tree;
     }
 
     /** A constant as documents spell it, such as {@code hand-over}. */
-    public static String label(Enum<?> constant) {
+    public static String enumLabel(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
@@ -104,18 +105,20 @@ public final class Json {
 
     /** The parser's message, for the author of the text. */
     public static String reason(IOException e) {
-        String why =
+        String message =
                 e instanceof JsonProcessingException json
                         ? json.getOriginalMessage()
                         : "invalid encoding";
-        return PARSER_ADVICE.matcher(SOURCE.matcher(why).replaceAll("$1")).replaceAll("");
+        return PARSER_ADVICE
+                .matcher(SOURCE_LOCATION.matcher(message).replaceAll("$1"))
+                .replaceAll("");
     }
 
     /**
      * Whether the text is exactly one JSON value (RFC 8259), within the parser's bounds of depth
      * and number length.
      */
-    public static boolean isValue(String text) {
+    public static boolean isValidJson(String text) {
         try (JsonParser parser = FACTORY.createParser(text)) {
             if (parser.nextToken() == null) {
                 return false;

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 /** Parses the bucket and key from a path under {@code /v1/kv/} or {@code /v1/strong/}. */
 public final class KeyPath {
 
-    private static final String VERSION = "/v1/";
+    private static final String VERSION_PREFIX = "/v1/";
 
     private KeyPath() {}
 
@@ -41,14 +41,14 @@ public final class KeyPath {
     }
 
     /** The bucket that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is about. */
-    public static String subject(String path) {
+    public static String targetBucket(String path) {
         int start = bucketStart(path);
         int slash = path.indexOf('/', start);
         return bucket(path, start, slash < 0 ? path.length() : slash);
     }
 
     private static int bucketStart(String path) {
-        return path.indexOf('/', VERSION.length()) + 1;
+        return path.indexOf('/', VERSION_PREFIX.length()) + 1;
     }
 
     /**
@@ -64,17 +64,17 @@ public final class KeyPath {
                         : new String(
                                 PercentEncoding.decodeTarget(raw, 0, raw.length(), "the bucket"),
                                 StandardCharsets.ISO_8859_1);
-        if (!Key.isBucket(bucket)) {
+        if (!Key.isClientBucket(bucket)) {
             throw RequestRejectedException.badRequest(
                     "bucket '" + bucket + "' is not " + Key.BUCKET_RULE);
         }
         return bucket;
     }
 
-    public static Problem tooLong(String what, int limitBytes) {
+    public static Problem tooLong(String subject, int limitBytes) {
         return Problem.of(
                         ProblemCode.KEY_TOO_LONG,
-                        what + " is too long: at most " + limitBytes + " bytes")
+                        subject + " is too long: at most " + limitBytes + " bytes")
                 .with("limit", limitBytes);
     }
 }

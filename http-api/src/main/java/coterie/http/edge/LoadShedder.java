@@ -24,90 +24,92 @@ import java.util.function.LongSupplier;
 final class LoadShedder {
 
     /** How many requests begin in a turn of the loop, which then takes some milliseconds. */
-    static final int PER_TURN = 64;
+    static final int MAX_STARTS_PER_ITERATION = 64;
 
     /**
      * The part of its time that a request waits, at most. What is left must do for the way through
      * the sockets and loops that are as busy, and a write's context ages while it waits, so that it
      * makes a sibling.
      */
-    static final int WAITING_PART = 8;
+    static final int MAX_WAIT_DIVISOR = 8;
 
     /** How many requests wait at most. */
     static final int MAX_WAITING = 8192;
 
-    private final Executor endOfTurn;
-    private final Executor nextTurn;
-    private final LongSupplier nanos;
-    private final Queue<Waiting> waiting = new ArrayDeque<>();
-    private int begun;
-    private boolean turnEnds;
+    private final Executor endOfIteration;
+    private final Executor nextIteration;
+    private final LongSupplier nanoClock;
+    private final Queue<WaitingRequest> waiting = new ArrayDeque<>();
+    private int startedCount;
+    private boolean isResetScheduled;
 
-    private record Waiting(long since, long timeoutNanos, LongConsumer begin, Runnable shed) {}
+    private record WaitingRequest(
+            long enqueuedNanos, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {}
 
     /**
-     * @param endOfTurn runs a task on the loop once what was read in this turn is dealt with
-     * @param nextTurn runs a task on the loop after it has looked for something to read again
+     * @param endOfIteration runs a task on the loop once what was read in this turn is dealt with
+     * @param nextIteration runs a task on the loop after it has looked for something to read again
      */
-    LoadShedder(Executor endOfTurn, Executor nextTurn, LongSupplier nanos) {
-        this.endOfTurn = endOfTurn;
-        this.nextTurn = nextTurn;
-        this.nanos = nanos;
+    LoadShedder(Executor endOfIteration, Executor nextIteration, LongSupplier nanoClock) {
+        this.endOfIteration = endOfIteration;
+        this.nextIteration = nextIteration;
+        this.nanoClock = nanoClock;
     }
 
     static LoadShedder of(EventLoop loop) {
-        Executor nextTurn =
+        Executor nextIteration =
                 task -> {
                     var _ = loop.schedule(task, 1, TimeUnit.NANOSECONDS);
                 };
-        return new LoadShedder(loop, nextTurn, System::nanoTime);
+        return new LoadShedder(loop, nextIteration, System::nanoTime);
     }
 
     /**
      * Lets a request begin, now or in a later turn, or sheds it.
      *
      * @param timeoutNanos how much time it has from now on
-     * @param begin takes what is left of that
+     * @param onAdmitted takes what is left of that
      */
-    void enter(long timeoutNanos, LongConsumer begin, Runnable shed) {
-        if (begun < PER_TURN && waiting.isEmpty()) {
-            begun++;
-            if (!turnEnds) {
-                turnEnds = true;
-                endOfTurn.execute(this::turnEnds);
+    void admit(long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
+        if (startedCount < MAX_STARTS_PER_ITERATION && waiting.isEmpty()) {
+            startedCount++;
+            if (!isResetScheduled) {
+                isResetScheduled = true;
+                endOfIteration.execute(this::onIterationEnd);
             }
-            begin.accept(timeoutNanos);
+            onAdmitted.accept(timeoutNanos);
         } else if (waiting.size() < MAX_WAITING) {
-            waiting.add(new Waiting(nanos.getAsLong(), timeoutNanos, begin, shed));
+            waiting.add(
+                    new WaitingRequest(nanoClock.getAsLong(), timeoutNanos, onAdmitted, onShed));
         } else {
-            shed.run();
+            onShed.run();
         }
     }
 
-    private void turnEnds() {
-        turnEnds = false;
-        begun = 0;
+    private void onIterationEnd() {
+        isResetScheduled = false;
+        startedCount = 0;
         if (!waiting.isEmpty()) {
-            turnEnds = true;
-            nextTurn.execute(this::letIn);
+            isResetScheduled = true;
+            nextIteration.execute(this::admitWaiting);
         }
     }
 
-    private void letIn() {
+    private void admitWaiting() {
         try {
-            long now = nanos.getAsLong();
-            while (begun < PER_TURN && !waiting.isEmpty()) {
-                Waiting next = waiting.remove();
-                long waited = now - next.since;
-                if (waited > next.timeoutNanos / WAITING_PART) {
-                    next.shed.run();
+            long now = nanoClock.getAsLong();
+            while (startedCount < MAX_STARTS_PER_ITERATION && !waiting.isEmpty()) {
+                WaitingRequest next = waiting.remove();
+                long waitedNanos = now - next.enqueuedNanos;
+                if (waitedNanos > next.timeoutNanos / MAX_WAIT_DIVISOR) {
+                    next.onShed.run();
                 } else {
-                    begun++;
-                    next.begin.accept(next.timeoutNanos - waited);
+                    startedCount++;
+                    next.onAdmitted.accept(next.timeoutNanos - waitedNanos);
                 }
             }
         } finally {
-            turnEnds();
+            onIterationEnd();
         }
     }
 }

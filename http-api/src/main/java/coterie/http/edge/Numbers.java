@@ -6,7 +6,7 @@ public final class Numbers {
     private Numbers() {}
 
     /** The number, {@link Integer#MAX_VALUE} where it is greater, or -1 where the text is none. */
-    public static int positive(String text) {
+    public static int parseNonNegative(String text) {
         long value = 0;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);

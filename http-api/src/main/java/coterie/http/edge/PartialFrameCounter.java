@@ -19,33 +19,39 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
     /** So many bytes tell a frame's length and kind, in either protocol. */
     private static final int HEADER_BYTES = 5;
 
-    private final LongConsumer held;
+    private final LongConsumer onBufferedDelta;
     private long header;
     private int headerBytesSeen;
     private int bodyBytesLeft;
     private long frameBytes;
-    private long keptBytes;
+    private long retainedBytes;
 
     /**
-     * @param held hears how many more bytes are held, or fewer
+     * @param onBufferedDelta hears how many more bytes are held, or fewer
      * @param prefaceBytes come before the first frame
      */
-    private PartialFrameCounter(LongConsumer held, int prefaceBytes) {
-        this.held = held;
+    private PartialFrameCounter(LongConsumer onBufferedDelta, int prefaceBytes) {
+        this.onBufferedDelta = onBufferedDelta;
         this.bodyBytesLeft = prefaceBytes;
         this.headerBytesSeen = prefaceBytes == 0 ? 0 : HEADER_BYTES;
     }
 
     /** Counts on both sides of the connection's TLS, if it has any and has read nothing yet. */
-    static void attach(Channel channel, LongConsumer held) {
+    static void attach(Channel channel, LongConsumer onBufferedDelta) {
         ChannelHandlerContext context = channel.pipeline().context(SslHandler.class);
         if (context != null) {
             SslHandler tls = (SslHandler) context.handler();
             BooleanSupplier isHttp2 =
                     () -> ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol());
             channel.pipeline()
-                    .addBefore(context.name(), "records", new OfTls(held, tls.handshakeFuture()))
-                    .addAfter(context.name(), "frames", new OfHttp2(held, isHttp2));
+                    .addBefore(
+                            context.name(),
+                            "records",
+                            new TlsRecordCounter(onBufferedDelta, tls.handshakeFuture()))
+                    .addAfter(
+                            context.name(),
+                            "frames",
+                            new Http2FrameCounter(onBufferedDelta, isHttp2));
         }
     }
 
@@ -58,11 +64,11 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        long before = keptBytes + frameBytes;
-        follow(bytes);
-        long more = keptBytes + frameBytes - before;
-        if (more != 0) {
-            held.accept(more);
+        long bufferedBefore = retainedBytes + frameBytes;
+        scanFrames(bytes);
+        long deltaBytes = retainedBytes + frameBytes - bufferedBefore;
+        if (deltaBytes != 0) {
+            onBufferedDelta.accept(deltaBytes);
         }
         if (context.channel().isOpen()) {
             context.fireChannelRead(message);
@@ -71,20 +77,20 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void follow(ByteBuf bytes) {
-        for (int at = bytes.readerIndex(); at < bytes.writerIndex(); ) {
+    private void scanFrames(ByteBuf bytes) {
+        for (int index = bytes.readerIndex(); index < bytes.writerIndex(); ) {
             int step = 1;
             if (headerBytesSeen < HEADER_BYTES) {
-                header = (header << Byte.SIZE) | bytes.getUnsignedByte(at);
+                header = (header << Byte.SIZE) | bytes.getUnsignedByte(index);
                 bodyBytesLeft = ++headerBytesSeen == HEADER_BYTES ? bodyBytes(header) : 0;
             } else {
-                step = Math.min(bodyBytesLeft, bytes.writerIndex() - at);
+                step = Math.min(bodyBytesLeft, bytes.writerIndex() - index);
                 bodyBytesLeft -= step;
             }
-            at += step;
+            index += step;
             frameBytes += step;
             if (headerBytesSeen == HEADER_BYTES && bodyBytesLeft == 0) {
-                keptBytes = isContinued(header) ? keptBytes + frameBytes : 0;
+                retainedBytes = isContinued(header) ? retainedBytes + frameBytes : 0;
                 frameBytes = 0;
                 header = 0;
                 headerBytesSeen = 0;
@@ -94,17 +100,17 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
 
     /** Forgets what was kept beyond the end of its frame. */
     final void release() {
-        held.accept(-keptBytes);
-        keptBytes = 0;
+        onBufferedDelta.accept(-retainedBytes);
+        retainedBytes = 0;
     }
 
     /** Counts TLS records. A record header has a type, a version and a length (RFC 8446, §5.1). */
-    static final class OfTls extends PartialFrameCounter {
+    static final class TlsRecordCounter extends PartialFrameCounter {
 
         private final Future<?> handshake;
 
-        OfTls(LongConsumer held, Future<?> handshake) {
-            super(held, 0);
+        TlsRecordCounter(LongConsumer onBufferedDelta, Future<?> handshake) {
+            super(onBufferedDelta, 0);
             this.handshake = handshake;
             var _ = handshake.addListener(_ -> release());
         }
@@ -125,23 +131,23 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
      * Counts HTTP/2 frames. A frame header has a length, a type, flags and a stream id (RFC 9113,
      * §4.1). The stream id is treated as part of the body here.
      */
-    static final class OfHttp2 extends PartialFrameCounter {
+    static final class Http2FrameCounter extends PartialFrameCounter {
 
         private static final int PREFACE_BYTES = 24;
         private static final int HEADERS = 1;
         private static final int CONTINUATION = 9;
         private static final int END_HEADERS = 4;
 
-        private final BooleanSupplier isSpoken;
+        private final BooleanSupplier isHttp2;
 
-        OfHttp2(LongConsumer held, BooleanSupplier isSpoken) {
-            super(held, PREFACE_BYTES);
-            this.isSpoken = isSpoken;
+        Http2FrameCounter(LongConsumer onBufferedDelta, BooleanSupplier isHttp2) {
+            super(onBufferedDelta, PREFACE_BYTES);
+            this.isHttp2 = isHttp2;
         }
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            if (isSpoken.getAsBoolean()) {
+            if (isHttp2.getAsBoolean()) {
                 super.channelRead(context, message);
             } else {
                 context.pipeline().remove(this);

@@ -23,10 +23,10 @@ public final class PercentEncoding {
      * Decodes a part of a request target, once.
      *
      * @param text characters up to 255, each a byte as it came over the wire
-     * @param what names the offender in an error
+     * @param subject names the offender in an error
      * @throws RequestRejectedException where a {@code %} is not followed by two hexadecimal digits
      */
-    public static byte[] decodeTarget(String text, int from, int to, String what) {
+    public static byte[] decodeTarget(String text, int from, int to, String subject) {
         byte[] bytes = new byte[to - from];
         int length = 0;
         for (int i = from; i < to; i++) {
@@ -35,7 +35,7 @@ public final class PercentEncoding {
                 int value =
                         i + 2 < to ? (hex(text.charAt(i + 1)) << 4) | hex(text.charAt(i + 2)) : -1;
                 if (value < 0) {
-                    throw malformed(what, text.substring(i, Math.min(i + 3, to)));
+                    throw malformed(subject, text.substring(i, Math.min(i + 3, to)));
                 }
                 bytes[length++] = (byte) value;
                 i += 2;
@@ -53,9 +53,9 @@ public final class PercentEncoding {
      * @param text UTF-8 with {@code %XX} in it
      * @throws RequestRejectedException where a {@code %} is not followed by two hexadecimal digits
      */
-    public static byte[] decodeText(byte[] text, String what) {
+    public static byte[] decodeText(byte[] text, String subject) {
         String bytesAsChars = new String(text, StandardCharsets.ISO_8859_1);
-        return decodeTarget(bytesAsChars, 0, bytesAsChars.length(), what);
+        return decodeTarget(bytesAsChars, 0, bytesAsChars.length(), subject);
     }
 
     /**
@@ -139,11 +139,11 @@ public final class PercentEncoding {
         return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
     }
 
-    private static RequestRejectedException malformed(String what, String offender) {
+    private static RequestRejectedException malformed(String subject, String invalidEscape) {
         return RequestRejectedException.badRequest(
-                what
+                subject
                         + " has '"
-                        + offender
+                        + invalidEscape
                         + "': a % must be followed by two hexadecimal digits; write a literal % as %25");
     }
 }

@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param code the kind of problem
  * @param detail which value was wrong, why, and what is allowed
- * @param members additional fields of the document, in order
+ * @param fields additional fields of the document, in order
  * @param headers additional response headers
  */
 public record Problem(
         ProblemCode code,
         String detail,
-        Map<String, @Nullable Object> members,
+        Map<String, @Nullable Object> fields,
         Map<String, String> headers) {
 
     /** Names a problem's kind in its {@code type}. */
@@ -47,12 +47,13 @@ public record Problem(
                 .withHeader("Retry-After", "1");
     }
 
-    public static Problem invalidQuorum(String detail, Object n, Object r, Object w, int members) {
+    public static Problem invalidQuorum(
+            String detail, Object n, Object r, Object w, int memberCount) {
         return of(ProblemCode.INVALID_QUORUM, detail)
                 .with("n", n)
                 .with("r", r)
                 .with("w", w)
-                .with("members", members);
+                .with("members", memberCount);
     }
 
     static Problem internal() {
@@ -67,26 +68,26 @@ public record Problem(
     }
 
     /** With one member more at its end. */
-    public Problem with(String member, @Nullable Object value) {
-        Map<String, @Nullable Object> more = new LinkedHashMap<>(members);
-        more.put(member, value);
-        return new Problem(code, detail, more, headers);
+    public Problem with(String field, @Nullable Object value) {
+        Map<String, @Nullable Object> updated = new LinkedHashMap<>(fields);
+        updated.put(field, value);
+        return new Problem(code, detail, updated, headers);
     }
 
     /** With the members that name a key. */
-    public Problem about(Key key) {
+    public Problem withKey(Key key) {
         return with("bucket", key.bucket()).with("key", PercentEncoding.encode(key.bytes()));
     }
 
     /** With a further clause at the end of its detail. */
-    public Problem advising(String advice) {
-        return new Problem(code, detail + "; " + advice, members, headers);
+    public Problem withAdvice(String advice) {
+        return new Problem(code, detail + "; " + advice, fields, headers);
     }
 
     Problem withHeader(String name, String value) {
-        Map<String, String> more = new LinkedHashMap<>(headers);
-        more.put(name, value);
-        return new Problem(code, detail, members, more);
+        Map<String, String> updated = new LinkedHashMap<>(headers);
+        updated.put(name, value);
+        return new Problem(code, detail, fields, updated);
     }
 
     /** The document's bytes. */
@@ -96,7 +97,7 @@ public record Problem(
         document.put("title", code.title());
         document.put("status", code.status());
         document.put("detail", detail);
-        document.putAll(members);
+        document.putAll(fields);
         return Json.bytes(document);
     }
 }

@@ -9,35 +9,35 @@ import org.jspecify.annotations.Nullable;
  */
 final class Quota {
 
-    private final String what;
+    private final String resource;
     private final long limit;
-    private final @Nullable Quota whole;
+    private final @Nullable Quota parent;
     private final AtomicLong used = new AtomicLong();
 
     /**
-     * @param what is counted, for problems
+     * @param resource is counted, for problems
      */
-    Quota(String what, long limit) {
-        this(what, limit, null);
+    Quota(String resource, long limit) {
+        this(resource, limit, null);
     }
 
-    private Quota(String what, long limit, @Nullable Quota whole) {
-        this.what = what;
+    private Quota(String resource, long limit, @Nullable Quota parent) {
+        this.resource = resource;
         this.limit = limit;
-        this.whole = whole;
+        this.parent = parent;
     }
 
     /** A client's part; what it takes counts here, too. */
-    Quota part(int percent, long least) {
-        return new Quota(what, Math.max(least, (long) (limit * (percent / 100.0))), this);
+    Quota newChild(int percent, long minLimit) {
+        return new Quota(resource, Math.max(minLimit, (long) (limit * (percent / 100.0))), this);
     }
 
     /** Takes so much, or nothing; returns why not, or null. */
-    @Nullable Problem tryTake(long amount) {
+    @Nullable Problem acquireOrGetRejection(long amount) {
         Problem rejection =
                 used.addAndGet(amount) > limit
                         ? rejection()
-                        : whole == null ? null : whole.tryTake(amount);
+                        : parent == null ? null : parent.acquireOrGetRejection(amount);
         if (rejection != null) {
             used.addAndGet(-amount);
         }
@@ -45,15 +45,15 @@ final class Quota {
     }
 
     /** Takes what is in use already, whatever the limit. */
-    void take(long amount) {
+    void forceAcquire(long amount) {
         used.addAndGet(amount);
-        if (whole != null) {
-            whole.take(amount);
+        if (parent != null) {
+            parent.forceAcquire(amount);
         }
     }
 
-    void giveBack(long amount) {
-        take(-amount);
+    void release(long amount) {
+        forceAcquire(-amount);
     }
 
     long limit() {
@@ -65,10 +65,10 @@ final class Quota {
     }
 
     private Problem rejection() {
-        String who = whole == null ? "the node" : "this client's address";
+        String owner = parent == null ? "the node" : "this client's address";
         return Problem.of(
                         ProblemCode.OVERLOADED,
-                        who + " has reached its limit of " + what + "; try again later")
+                        owner + " has reached its limit of " + resource + "; try again later")
                 .with("limit", limit)
                 .withHeader("Retry-After", "1");
     }

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /** Controls whether the node currently accepts client requests for data. Thread-safe. */
 public final class ReadinessGate {
 
-    private volatile @Nullable String closedBecause;
+    private volatile @Nullable String closedReason;
     private volatile boolean draining;
-    private boolean closed;
+    private boolean isPermanentlyClosed;
     private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
     /**
@@ -18,13 +18,13 @@ public final class ReadinessGate {
      * @param reason for people, such as "starting"
      */
     public ReadinessGate(String reason) {
-        this.closedBecause = reason;
+        this.closedReason = reason;
     }
 
     /** From now on requests are taken, unless the gate was closed permanently. */
     public synchronized void open() {
-        if (!closed) {
-            closedBecause = null;
+        if (!isPermanentlyClosed) {
+            closedReason = null;
         }
     }
 
@@ -33,9 +33,9 @@ public final class ReadinessGate {
      *
      * @param reason for people
      */
-    public synchronized void stayClosed(String reason) {
-        if (!closed && closedBecause != null) {
-            closedBecause = reason;
+    public synchronized void updateClosedReason(String reason) {
+        if (!isPermanentlyClosed && closedReason != null) {
+            closedReason = reason;
         }
     }
 
@@ -45,8 +45,8 @@ public final class ReadinessGate {
      * @param reason for people
      */
     public synchronized void close(String reason) {
-        closed = true;
-        closedBecause = reason;
+        isPermanentlyClosed = true;
+        closedReason = reason;
         listeners.forEach(Runnable::run);
     }
 
@@ -57,7 +57,7 @@ public final class ReadinessGate {
      */
     public Runnable whenClosed(Runnable task) {
         listeners.add(task);
-        if (!isOpen() && isClosedForGood()) {
+        if (!isOpen() && isPermanentlyClosed()) {
             task.run();
         }
         return () -> listeners.remove(task);
@@ -69,24 +69,24 @@ public final class ReadinessGate {
      */
     public synchronized void drain() {
         draining = true;
-        if (!closed) {
+        if (!isPermanentlyClosed) {
             close("the node is draining before it shuts down; use another node");
         }
     }
 
     /** Whether requests are taken. */
     public boolean isOpen() {
-        return closedBecause == null;
+        return closedReason == null;
     }
 
     /** Whether it never opens again. */
-    public synchronized boolean isClosedForGood() {
-        return closed;
+    public synchronized boolean isPermanentlyClosed() {
+        return isPermanentlyClosed;
     }
 
     /** Why requests are rejected, or null while they are taken. */
-    public @Nullable String closedBecause() {
-        return closedBecause;
+    public @Nullable String closedReason() {
+        return closedReason;
     }
 
     public boolean isDraining() {
@@ -95,10 +95,10 @@ public final class ReadinessGate {
 
     /** Throws {@link RequestRejectedException} unless the node is ready. */
     public void requireOpen(HttpExchange exchange) {
-        String reason = closedBecause();
+        String reason = closedReason();
         if (reason != null) {
             if (isDraining()) {
-                exchange.framing().announceEnd();
+                exchange.framing().setConnectionClose();
             }
             throw new RequestRejectedException(Problem.notReady(reason));
         }

@@ -8,32 +8,32 @@ import io.vertx.core.http.HttpServerResponse;
  * The checks that every request passes before its endpoint: origin, resource limits, authentication
  * and authorization.
  */
-public record RequestFilter(BrowserGuard browsers, Authentication authentication) {
+public record RequestFilter(BrowserGuard browserGuard, Authentication authentication) {
 
     void receive(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
         if (!exchange.framing().isMultiplexed()
-                && !exchange.isOver()
+                && !exchange.isDone()
                 && response.writeQueueFull()) {
-            awaitReader(exchange, endpoint);
+            pauseUntilWritable(exchange, endpoint);
             return;
         }
         exchange.framing().check(exchange.client());
-        browsers.check(exchange.request());
+        browserGuard.check(exchange.request());
         RequestTarget target = RequestTarget.of(exchange.request().uri());
         Problem rejection = exchange.client().rejection();
         if (rejection != null) {
-            exchange.framing().announceEnd();
+            exchange.framing().setConnectionClose();
         }
-        if (exchange.report().operation().need() == ApiOperation.RequiredRole.NOTHING) {
+        if (exchange.telemetry().operation().requiredRole() == ApiOperation.RequiredRole.NONE) {
             endpoint.serve(exchange, target);
             return;
         }
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
-        exchange.takePlace();
-        if (exchange.report().operation().need() == ApiOperation.RequiredRole.DEFERRED) {
+        exchange.acquireRequestSlot();
+        if (exchange.telemetry().operation().requiredRole() == ApiOperation.RequiredRole.DEFERRED) {
             endpoint.serve(exchange, target);
         } else {
             serveIfAllowed(exchange, target, endpoint);
@@ -45,15 +45,15 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
         authentication.identify(
                 exchange,
                 caller -> {
-                    exchange.report().askedBy(caller);
-                    exchange.authorize(
-                            current -> authorize(current, exchange.report().operation(), target));
+                    exchange.telemetry().setCaller(caller);
+                    exchange.authorize(current ->
+                            authorize(current, exchange.telemetry().operation(), target));
                     endpoint.serve(exchange, target);
                 });
     }
 
     /** A client that sends ahead and reads nothing would pile its answers up here. */
-    private void awaitReader(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
+    private void pauseUntilWritable(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
         exchange.request().pause();
         response.closeHandler(_ -> exchange.abandon());
@@ -61,21 +61,23 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
             response.drainHandler(null).closeHandler(null);
             exchange.resume(() -> receive(exchange, endpoint));
         });
-        if (exchange.client().share().bytesOut().tryTake(0) != null) {
-            exchange.client().cutOff();
+        if (exchange.client().quotas().bytesOut().acquireOrGetRejection(0) != null) {
+            exchange.client().forceClose();
         }
     }
 
     private static void authorize(Credential caller, ApiOperation operation, RequestTarget target) {
-        if (caller.may(Grant.Role.ADMIN, Grant.ALL)) {
+        if (caller.allows(Grant.Role.ADMIN, Grant.ALL)) {
             return;
         }
-        switch (operation.need()) {
-            case NOTHING, DEFERRED, ANY_ROLE -> {}
-            case READ -> require(caller, Grant.Role.READ, KeyPath.subject(target.path()));
-            case WRITE -> require(caller, Grant.Role.WRITE, KeyPath.subject(target.path()));
-            case ADMIN -> require(caller, Grant.Role.ADMIN, KeyPath.subject(target.path()));
-            case ADMIN_OF_ALL -> require(caller, Grant.Role.ADMIN, Grant.ALL);
+        switch (operation.requiredRole()) {
+            case NONE, DEFERRED, ANY_ROLE -> {}
+            case READ -> requireRole(caller, Grant.Role.READ, KeyPath.targetBucket(target.path()));
+            case WRITE ->
+                    requireRole(caller, Grant.Role.WRITE, KeyPath.targetBucket(target.path()));
+            case ADMIN ->
+                    requireRole(caller, Grant.Role.ADMIN, KeyPath.targetBucket(target.path()));
+            case CLUSTER_ADMIN -> requireRole(caller, Grant.Role.ADMIN, Grant.ALL);
         }
     }
 
@@ -84,12 +86,12 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
      *
      * @throws RequestRejectedException unless the caller has the role on the bucket
      */
-    public static void require(HttpExchange exchange, Grant.Role role, String bucket) {
-        exchange.authorize(caller -> require(caller, role, bucket));
+    public static void requireRole(HttpExchange exchange, Grant.Role role, String bucket) {
+        exchange.authorize(caller -> requireRole(caller, role, bucket));
     }
 
-    private static void require(Credential caller, Grant.Role role, String bucket) {
-        if (!caller.may(role, bucket)) {
+    private static void requireRole(Credential caller, Grant.Role role, String bucket) {
+        if (!caller.allows(role, bucket)) {
             String detail =
                     "this request requires the role "
                             + role

@@ -61,11 +61,11 @@ public final class RequestMeter {
     private final Counter unknownOutcomes;
     private final Counter shed;
     private final Counter quorumFailures;
-    private final AtomicInteger running = new AtomicInteger();
-    private final AtomicInteger leaving = new AtomicInteger();
+    private final AtomicInteger requestsInFlight = new AtomicInteger();
+    private final AtomicInteger unsentResponses = new AtomicInteger();
 
     RequestMeter(Meters meters) {
-        Duration[] coarse = bounds(1, 5, 25, 100, 500, 5_000);
+        Duration[] coarseBounds = bounds(1, 5, 25, 100, 500, 5_000);
         for (HttpMethod method : METHODS) {
             List<Timer> byClass = new ArrayList<>();
             for (int status = 0; status < STATUS_CLASSES; status++) {
@@ -74,12 +74,12 @@ public final class RequestMeter {
                         meters.timer(
                                 "coterie.http.requests",
                                 "Responses, and the time from the request headers to the response",
-                                coarse,
+                                coarseBounds,
                                 tags));
             }
             timers.add(byClass);
         }
-        Duration[] fine =
+        Duration[] fineBounds =
                 bounds(0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000);
         for (ApiOperation operation : ApiOperation.values()) {
             byOperation.put(
@@ -87,12 +87,12 @@ public final class RequestMeter {
                     meters.timer(
                             "coterie.operation.duration",
                             "The time from the request headers to the response",
-                            fine,
+                            fineBounds,
                             "operation",
                             operation.label()));
         }
         this.overloaded = meters.counter("coterie.http.overloaded", "Requests rejected with 429");
-        meters.gauge("coterie.http.requests.running", "Requests in flight", running::get);
+        meters.gauge("coterie.http.requests.running", "Requests in flight", requestsInFlight::get);
         this.shed =
                 meters.counter(
                         "coterie.http.shed",
@@ -113,57 +113,57 @@ public final class RequestMeter {
                 .toArray(Duration[]::new);
     }
 
-    void began() {
-        running.incrementAndGet();
+    void recordStart() {
+        requestsInFlight.incrementAndGet();
     }
 
     /** How many requests have begun and not ended. */
-    int running() {
-        return running.get();
+    int requestsInFlight() {
+        return requestsInFlight.get();
     }
 
     /** An answer was given whose last byte has not left yet. */
-    void leaves() {
-        leaving.incrementAndGet();
+    void recordResponseQueued() {
+        unsentResponses.incrementAndGet();
     }
 
     /** Such a one has left, or its client has gone. */
-    void left() {
-        leaving.decrementAndGet();
+    void recordResponseSent() {
+        unsentResponses.decrementAndGet();
     }
 
     /** How many answers are on their way out. */
-    int leaving() {
-        return leaving.get();
+    int unsentResponses() {
+        return unsentResponses.get();
     }
 
     /** Counts one operation: a whole HTTP request, or one request of a batch. */
-    void completed(ApiOperation operation, int status, long nanos) {
+    void recordOperation(ApiOperation operation, int status, long nanos) {
         Objects.requireNonNull(byOperation.get(operation)).record(nanos, TimeUnit.NANOSECONDS);
         if (status == ProblemCode.OVERLOADED.status()) {
             overloaded.increment();
         }
     }
 
-    void answered(HttpMethod method, ApiOperation operation, int status, long nanos) {
-        completed(operation, status, nanos);
-        running.decrementAndGet();
+    void recordResponse(HttpMethod method, ApiOperation operation, int status, long nanos) {
+        recordOperation(operation, status, nanos);
+        requestsInFlight.decrementAndGet();
         timers.get(index(method))
                 .get(Math.min(status / 100, STATUS_CLASSES - 1))
                 .record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    void rejected(ProblemCode code) {
+    void recordRejection(ProblemCode code) {
         if (code == ProblemCode.QUORUM_NOT_MET) {
             quorumFailures.increment();
         }
     }
 
     /** The reads and writes of keys since the start. */
-    public TrafficReport load(Duration uptime) {
-        SortedMap<Double, Long> within = new TreeMap<>();
-        long reads = count(READS, within);
-        long writes = count(WRITES, within);
+    public TrafficReport trafficReport(Duration uptime) {
+        SortedMap<Double, Long> histogram = new TreeMap<>();
+        long reads = addToHistogramAndCount(READS, histogram);
+        long writes = addToHistogramAndCount(WRITES, histogram);
         ProcessHandle process = ProcessHandle.current();
         return new TrafficReport(
                 uptime.toMillis(),
@@ -173,33 +173,34 @@ public final class RequestMeter {
                 writes,
                 (long) quorumFailures.count(),
                 (long) overloaded.count(),
-                within.entrySet().stream()
-                        .map(one -> new TrafficReport.Within(one.getKey(), one.getValue()))
+                histogram.entrySet().stream()
+                        .map(bucket ->
+                                new TrafficReport.LatencyBucket(bucket.getKey(), bucket.getValue()))
                         .toList());
     }
 
     /** Counts the requests of these kinds, and adds their histograms to one by milliseconds. */
-    private long count(Set<ApiOperation> operations, Map<Double, Long> within) {
+    private long addToHistogramAndCount(Set<ApiOperation> operations, Map<Double, Long> histogram) {
         long count = 0;
         for (ApiOperation operation : operations) {
-            HistogramSnapshot times =
+            HistogramSnapshot snapshot =
                     Objects.requireNonNull(byOperation.get(operation)).takeSnapshot();
-            count += times.count();
-            for (CountAtBucket bucket : times.histogramCounts()) {
-                within.merge(
+            count += snapshot.count();
+            for (CountAtBucket bucket : snapshot.histogramCounts()) {
+                histogram.merge(
                         bucket.bucket(TimeUnit.MILLISECONDS), (long) bucket.count(), Long::sum);
             }
         }
         return count;
     }
 
-    void wasShed() {
+    void recordShed() {
         shed.increment();
     }
 
-    public void writeFailed(Failure failure) {
-        if (failure instanceof Failure.QuorumNotMet missed
-                && missed.outcome() == Failure.Outcome.UNKNOWN) {
+    public void recordWriteFailure(Failure failure) {
+        if (failure instanceof Failure.QuorumNotMet quorumNotMet
+                && quorumNotMet.outcome() == Failure.Outcome.UNKNOWN) {
             unknownOutcomes.increment();
         }
     }
@@ -210,8 +211,8 @@ public final class RequestMeter {
     }
 
     /** Answers by method and class of status, those alone that were given. */
-    public Map<String, Map<String, Long>> served() {
-        Map<String, Map<String, Long>> served = new LinkedHashMap<>();
+    public Map<String, Map<String, Long>> responseCounts() {
+        Map<String, Map<String, Long>> counts = new LinkedHashMap<>();
         for (int m = 0; m < METHODS.size(); m++) {
             Map<String, Long> byClass = new LinkedHashMap<>();
             for (int status = 0; status < STATUS_CLASSES; status++) {
@@ -220,8 +221,8 @@ public final class RequestMeter {
                     byClass.put(status + "xx", count);
                 }
             }
-            served.put(METHODS.get(m).name(), byClass);
+            counts.put(METHODS.get(m).name(), byClass);
         }
-        return served;
+        return counts;
     }
 }

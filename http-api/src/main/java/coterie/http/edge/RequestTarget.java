@@ -21,21 +21,22 @@ public record RequestTarget(String path, String query) {
             int slash = uri.indexOf('/', uri.indexOf("://") + 3);
             target = slash < 0 ? "/" : uri.substring(slash);
         }
-        int request = target.indexOf('?');
-        return request < 0
+        int queryStart = target.indexOf('?');
+        return queryStart < 0
                 ? new RequestTarget(target, "")
-                : new RequestTarget(target.substring(0, request), target.substring(request + 1));
+                : new RequestTarget(
+                        target.substring(0, queryStart), target.substring(queryStart + 1));
     }
 
     /**
      * The query's parameters, their values decoded once. A {@code +} is a space, as HTML forms and
      * most HTTP libraries write it.
      *
-     * @param known the names that are allowed
+     * @param allowedNames the names that are allowed
      * @throws RequestRejectedException where a name is not known or given twice, or an escape is
      *     malformed
      */
-    public Map<String, byte[]> parameters(Set<String> known) {
+    public Map<String, byte[]> parseAllowedParameters(Set<String> allowedNames) {
         if (query.isEmpty()) {
             return Map.of();
         }
@@ -44,21 +45,22 @@ public record RequestTarget(String path, String query) {
             if (part.isEmpty()) {
                 continue;
             }
-            int equals = part.indexOf('=');
-            int end = equals < 0 ? part.length() : equals;
+            int equalsIndex = part.indexOf('=');
+            int end = equalsIndex < 0 ? part.length() : equalsIndex;
             String name =
                     new String(
                             PercentEncoding.decodeTarget(
                                     part, 0, end, "the query's '" + part + "'"),
                             StandardCharsets.UTF_8);
-            if (!known.contains(name)) {
+            if (!allowedNames.contains(name)) {
                 throw RequestRejectedException.badRequest(
                         "query parameter '"
                                 + name
                                 + "' is unknown here; allowed: "
-                                + (known.isEmpty()
+                                + (allowedNames.isEmpty()
                                         ? "none"
-                                        : String.join(", ", known.stream().sorted().toList())));
+                                        : String.join(
+                                                ", ", allowedNames.stream().sorted().toList())));
             }
             int from = Math.min(end + 1, part.length());
             byte[] value =

@@ -34,9 +34,10 @@ public final class RequestTelemetry {
     /** How long a blocked log may delay an administrative change. */
     private static final Duration AUDIT_TIMEOUT = Duration.ofSeconds(1);
 
-    private static final CharSequence ID = HttpHeaders.createOptimized("X-Request-Id");
+    private static final CharSequence REQUEST_ID_HEADER =
+            HttpHeaders.createOptimized("X-Request-Id");
     static final CharSequence EXPLAIN = HttpHeaders.createOptimized("Coterie-Explain");
-    private static final Pattern FIT_FOR_LOGS = Pattern.compile("[!-~]{1,128}");
+    private static final Pattern LOGGABLE_ID = Pattern.compile("[!-~]{1,128}");
 
     /** The telemetry sinks that all requests share. */
     record Sinks(
@@ -45,28 +46,28 @@ public final class RequestTelemetry {
             @Nullable Spans spans,
             UnknownHeaders unknownHeaders) {}
 
-    private final Sinks audience;
+    private final Sinks sinks;
     private final HttpServerRequest request;
     private ApiOperation operation;
     private final long startedNanos = System.nanoTime();
-    private final Spans.@Nullable Open span;
+    private final Spans.@Nullable ActiveSpan span;
     private @Nullable Credential caller;
     private boolean hasLostAccess;
     private @Nullable String id;
     private volatile @Nullable String auditedAction;
     private @Nullable RequestTrace trace;
-    private @Nullable Explanation explanation;
+    private @Nullable RequestExplanation explanation;
 
-    RequestTelemetry(Sinks audience, HttpServerRequest request, ApiOperation operation) {
-        this.audience = audience;
+    RequestTelemetry(Sinks sinks, HttpServerRequest request, ApiOperation operation) {
+        this.sinks = sinks;
         this.request = request;
         this.operation = operation;
-        Spans spans = audience.spans();
+        Spans spans = sinks.spans();
         this.span =
                 spans == null || operation == ApiOperation.OTHER
                         ? null
                         : spans.begin(operation.label(), request::getHeader);
-        audience.meter().began();
+        sinks.meter().recordStart();
     }
 
     public ApiOperation operation() {
@@ -74,7 +75,7 @@ public final class RequestTelemetry {
     }
 
     /** Counts the request as a watch from now on. */
-    public void watches() {
+    public void markAsWatch() {
         operation = ApiOperation.WATCH;
     }
 
@@ -82,8 +83,8 @@ public final class RequestTelemetry {
         return operation == ApiOperation.WATCH;
     }
 
-    public void askedBy(Credential known) {
-        caller = known;
+    public void setCaller(Credential credential) {
+        caller = credential;
     }
 
     /** Audits a request whose path does not show what it changes. Callable on any thread. */
@@ -92,7 +93,7 @@ public final class RequestTelemetry {
     }
 
     /** The request may already have changed something, so it is audited despite its 401. */
-    void lostAccess() {
+    void markAccessLost() {
         hasLostAccess = true;
     }
 
@@ -110,16 +111,16 @@ public final class RequestTelemetry {
      *
      * @param n of the request, or null for that of its key
      */
-    public @Nullable RequestTrace trace(Key key, @Nullable Integer n, boolean isStrong) {
+    public @Nullable RequestTrace startTrace(Key key, @Nullable Integer n, boolean isStrong) {
         String explain = request.getHeader(EXPLAIN);
         if ("true".equals(explain)) {
-            explanation = new Explanation(key, n, isStrong);
+            explanation = new RequestExplanation(key, n, isStrong);
         } else if (explain != null && !explain.equals("false")) {
             throw RequestRejectedException.badRequest(
                     EXPLAIN + " is '" + explain + "', but must be true or false");
         }
         if (span != null) {
-            span.reaches(key.bucket());
+            span.startStepTiming(key.bucket());
         }
         trace = span == null && explanation == null ? null : new RequestTrace();
         return trace;
@@ -132,26 +133,26 @@ public final class RequestTelemetry {
     /**
      * Adds to the answer what the client has asked for, and the id where a log or a trace has it.
      */
-    void answers(int status, MultiMap headers) {
-        audience.unknownHeaders().report(request.headers(), headers);
+    void addResponseHeaders(int status, MultiMap headers) {
+        sinks.unknownHeaders().report(request.headers(), headers);
         if (explanation != null) {
-            headers.set("Coterie-Explanation", explanation.toJson(audience.cluster(), steps()));
+            headers.set("Coterie-Explanation", explanation.toJson(sinks.cluster(), steps()));
         }
         if (id != null
                 || span != null
                 || isAudited(status)
                 || LOG.isDebugEnabled()
-                || request.headers().contains(ID)) {
-            headers.set(ID, id());
+                || request.headers().contains(REQUEST_ID_HEADER)) {
+            headers.set(REQUEST_ID_HEADER, id());
         }
     }
 
     /** Made on demand, since most requests stand in no log. */
     public String id() {
         if (id == null) {
-            String given = request.getHeader(ID);
-            if (given != null && FIT_FOR_LOGS.matcher(given).matches()) {
-                id = given;
+            String clientId = request.getHeader(REQUEST_ID_HEADER);
+            if (clientId != null && LOGGABLE_ID.matcher(clientId).matches()) {
+                id = clientId;
             } else {
                 id =
                         span != null
@@ -164,24 +165,24 @@ public final class RequestTelemetry {
     }
 
     /** Told before it is done, since the node may die before it knows the outcome. */
-    public void proposes(Command command, Runnable onceLogged) {
+    public void auditProposal(Command command, Runnable onLogged) {
         log(() -> AUDIT.info("proposes {}", command));
-        var _ = Logging.flushed(AUDIT_TIMEOUT).thenRun(onceLogged);
+        var _ = Logging.whenFlushed(AUDIT_TIMEOUT).thenRun(onLogged);
     }
 
     /** Audits a destructive request before it has any effect, in case the node crashes. */
-    public void begins(Runnable onceLogged) {
+    public void auditStart(Runnable onLogged) {
         log(() -> AUDIT.info("begins {}", action()));
-        var _ = Logging.flushed(AUDIT_TIMEOUT).thenRun(onceLogged);
+        var _ = Logging.whenFlushed(AUDIT_TIMEOUT).thenRun(onLogged);
     }
 
-    void failed(Throwable failure) {
+    void logFailure(Throwable failure) {
         log(() -> LOG.error("{} {} failed", request.method(), request.uri(), failure));
     }
 
-    void ended(int status) {
+    void recordEnd(int status) {
         long nanos = elapsedNanos();
-        audience.meter().answered(request.method(), operation, status, nanos);
+        sinks.meter().recordResponse(request.method(), operation, status, nanos);
         if (span != null) {
             span.end(request.method().name(), status, steps());
         }
@@ -215,7 +216,7 @@ public final class RequestTelemetry {
                         "request",
                         id(),
                         "node",
-                        audience.cluster().self().value(),
+                        sinks.cluster().self().value(),
                         "caller",
                         caller == null ? "-" : caller.name(),
                         "from",

@@ -24,12 +24,12 @@ import java.util.stream.Collectors;
 public final class RouterBuilder {
 
     /** What may stand for a name in braces: a key is all that follows its bucket's slash. */
-    private static final Map<String, String> PARTS =
+    private static final Map<String, String> PLACEHOLDER_PATTERNS =
             Map.of("{bucket}", "[^/]*", "{key}", "(?s:.*)", "{id}", "[^/]+", "{name}", "(?s:.+)");
 
     private final Router router;
-    private final RequestTelemetry.Sinks audience;
-    private final RequestFilter reception;
+    private final RequestTelemetry.Sinks sinks;
+    private final RequestFilter filter;
 
     /** Handles a request, or throws {@code RequestRejectedException}. */
     @FunctionalInterface
@@ -38,42 +38,44 @@ public final class RouterBuilder {
     }
 
     /** The endpoint for some methods of a path. */
-    public record Served(List<HttpMethod> methods, ApiOperation operation, Endpoint endpoint) {
+    public record MethodBinding(
+            List<HttpMethod> methods, ApiOperation operation, Endpoint endpoint) {
 
-        public static Served on(HttpMethod method, ApiOperation operation, Endpoint endpoint) {
-            return new Served(List.of(method), operation, endpoint);
+        public static MethodBinding on(
+                HttpMethod method, ApiOperation operation, Endpoint endpoint) {
+            return new MethodBinding(List.of(method), operation, endpoint);
         }
 
-        public static Served reads(ApiOperation operation, Endpoint endpoint) {
-            return new Served(List.of(HttpMethod.GET, HttpMethod.HEAD), operation, endpoint);
+        public static MethodBinding onGetOrHead(ApiOperation operation, Endpoint endpoint) {
+            return new MethodBinding(List.of(HttpMethod.GET, HttpMethod.HEAD), operation, endpoint);
         }
     }
 
-    RouterBuilder(Vertx vertx, RequestTelemetry.Sinks audience, RequestFilter reception) {
+    RouterBuilder(Vertx vertx, RequestTelemetry.Sinks sinks, RequestFilter filter) {
         this.router = Router.router(vertx);
-        this.audience = audience;
-        this.reception = reception;
-        router.errorHandler(404, handler(ApiOperation.OTHER, RouterBuilder::nothing));
-        router.errorHandler(400, handler(ApiOperation.OTHER, RouterBuilder::unroutable));
+        this.sinks = sinks;
+        this.filter = filter;
+        router.errorHandler(404, handler(ApiOperation.OTHER, RouterBuilder::notFound));
+        router.errorHandler(400, handler(ApiOperation.OTHER, RouterBuilder::rejectUnroutable));
         router.errorHandler(
                 500,
                 routing ->
-                        new HttpExchange(routing.request(), ApiOperation.OTHER, audience)
-                                .failed(routing.failure()));
+                        new HttpExchange(routing.request(), ApiOperation.OTHER, sinks)
+                                .handleFailure(routing.failure()));
     }
 
-    private static void nothing(HttpExchange exchange, RequestTarget target) {
-        exchange.problem(Problem.notFound("there is no path '" + target.path() + "' here"));
+    private static void notFound(HttpExchange exchange, RequestTarget target) {
+        exchange.sendProblem(Problem.notFound("there is no path '" + target.path() + "' here"));
     }
 
     /** What the router rejects before it looks for a route: RFC 9112, §3.2, asks for a Host. */
-    static void unroutable(HttpExchange exchange, RequestTarget target) {
+    static void rejectUnroutable(HttpExchange exchange, RequestTarget target) {
         if (target.path().isEmpty()) {
-            nothing(exchange, target);
+            notFound(exchange, target);
             return;
         }
         String host = exchange.headers().get(HttpHeaders.HOST);
-        exchange.problem(
+        exchange.sendProblem(
                 Problem.badRequest(
                         host == null
                                 ? "the Host header is missing"
@@ -87,13 +89,13 @@ public final class RouterBuilder {
      *
      * @param path as {@code openapi.json} writes it, with names in braces for what varies
      */
-    public void at(String path, Served... served) {
+    public void at(String path, MethodBinding... bindings) {
         List<HttpMethod> allowed = new ArrayList<>();
-        for (Served some : served) {
+        for (MethodBinding binding : bindings) {
             Route route = route(path);
-            some.methods().forEach(route::method);
-            route.handler(handler(some.operation(), some.endpoint()));
-            allowed.addAll(some.methods());
+            binding.methods().forEach(route::method);
+            route.handler(handler(binding.operation(), binding.endpoint()));
+            allowed.addAll(binding.methods());
         }
         String allow = allowed.stream().map(HttpMethod::name).collect(Collectors.joining(", "));
         route(path)
@@ -101,28 +103,28 @@ public final class RouterBuilder {
                         handler(
                                 ApiOperation.OTHER,
                                 (exchange, _) ->
-                                        exchange.problem(
+                                        exchange.sendProblem(
                                                 Problem.methodNotAllowed(
                                                         exchange.method().name(), allow))));
     }
 
     private Route route(String path) {
         String pattern = path.replace(".", "\\.");
-        for (Map.Entry<String, String> part : PARTS.entrySet()) {
-            pattern = pattern.replace(part.getKey(), part.getValue());
+        for (Map.Entry<String, String> placeholder : PLACEHOLDER_PATTERNS.entrySet()) {
+            pattern = pattern.replace(placeholder.getKey(), placeholder.getValue());
         }
         return router.routeWithRegex(pattern).setName(path).useNormalizedPath(false);
     }
 
     private Handler<RoutingContext> handler(ApiOperation operation, Endpoint endpoint) {
         return routing -> {
-            HttpExchange exchange = new HttpExchange(routing.request(), operation, audience);
-            exchange.attempt(() -> reception.receive(exchange, endpoint));
+            HttpExchange exchange = new HttpExchange(routing.request(), operation, sinks);
+            exchange.runGuarded(() -> filter.receive(exchange, endpoint));
         };
     }
 
     public RequestFilter filter() {
-        return reception;
+        return filter;
     }
 
     /** The router, to be used once every path has been added. Safe from any event loop. */

@@ -19,7 +19,7 @@ public final class ServerSentEvents {
 
     private ServerSentEvents() {}
 
-    static boolean areAccepted(MultiMap headers) {
+    static boolean isAcceptedByClient(MultiMap headers) {
         return headers.getAll(HttpHeaders.ACCEPT).stream()
                 .anyMatch(accept -> accept.toLowerCase(Locale.ROOT).contains(CONTENT_TYPE));
     }
@@ -33,7 +33,7 @@ public final class ServerSentEvents {
      *
      * @param lastEventId repeated because a client may forget it if a stream's first event has none
      */
-    static byte[] problem(Problem problem, @Nullable String lastEventId) {
+    static byte[] problemEvent(Problem problem, @Nullable String lastEventId) {
         String data = "data: " + new String(problem.toJson(), UTF_8) + "\n";
         String retry = isTransient(problem) ? "retry: " + RETRY_MILLIS + "\n" : "";
         String id = lastEventId == null ? "" : "id: " + lastEventId + "\n";

@@ -28,30 +28,30 @@ public final class StreamedResponse {
 
     /** Whether the producer should pause. */
     public boolean isFull() {
-        return unsentBytes > HttpExchange.PIECE_BYTES;
+        return unsentBytes > HttpExchange.CHUNK_BYTES;
     }
 
     /** Sends a part. The bytes are handed over. */
     public void write(byte[] part) {
-        if (exchange.isOver()) {
+        if (exchange.isDone()) {
             return;
         }
         if (!response.headWritten()) {
-            exchange.header(HttpHeaders.CONTENT_TYPE, contentType).head(200);
+            exchange.header(HttpHeaders.CONTENT_TYPE, contentType).prepareHeaders(200);
             response.setChunked(true);
         }
-        track(response.write(HttpExchange.piece(part, 0, part.length)), part.length);
+        track(response.write(HttpExchange.wrap(part, 0, part.length)), part.length);
     }
 
     /** Sends the last part. If it is the only one, the response has a {@code Content-Length}. */
     public void end(byte[] part) {
-        if (exchange.isOver()) {
+        if (exchange.isDone()) {
             exchange.abandon();
         } else if (!response.headWritten()) {
             exchange.end(200, contentType, part);
         } else {
-            track(exchange.endParts(part), part.length);
-            exchange.finished(200);
+            track(exchange.sendLastPart(part), part.length);
+            exchange.markFinished(200);
         }
     }
 
@@ -59,16 +59,16 @@ public final class StreamedResponse {
         if (sent.isComplete()) {
             return;
         }
-        Quota quota = exchange.client().share().bytesOut();
+        Quota quota = exchange.client().quotas().bytesOut();
         unsentBytes += bytes;
-        quota.take(bytes);
-        exchange.meter().leaves();
-        exchange.client().awaitReceipt(sent, 1 + unsentBytes / HttpExchange.PIECE_BYTES);
+        quota.forceAcquire(bytes);
+        exchange.meter().recordResponseQueued();
+        exchange.client().startSendTimeout(sent, 1 + unsentBytes / HttpExchange.CHUNK_BYTES);
         sent.onComplete(_ ->
-                exchange.onLoop(() -> {
+                exchange.runOnEventLoop(() -> {
                     unsentBytes -= bytes;
-                    quota.giveBack(bytes);
-                    exchange.meter().left();
+                    quota.release(bytes);
+                    exchange.meter().recordResponseSent();
                     onSent.run();
                 }));
     }

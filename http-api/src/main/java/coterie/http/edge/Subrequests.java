@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class Subrequests<R extends Subrequests.Result> {
 
     /** The maximum number of requests that are in flight or wait for delivery. */
-    public static final int WINDOW = 64;
+    public static final int MAX_OUTSTANDING_REQUESTS = 64;
 
     /** What the metrics and limits must know of a result. */
     public interface Result {
@@ -48,7 +48,7 @@ public final class Subrequests<R extends Subrequests.Result> {
         void start(long timeoutNanos, Consumer<R> listener);
 
         /** The result that reports this problem. */
-        R failed(Problem problem);
+        R failureResult(Problem problem);
     }
 
     /** The receiver of the results. */
@@ -64,7 +64,7 @@ public final class Subrequests<R extends Subrequests.Result> {
 
     private final class Slot {
         private final Subrequest<R> request;
-        private @Nullable Slot nextOfKey;
+        private @Nullable Slot nextForKey;
         private long startedNanos;
         private @Nullable R result;
 
@@ -79,12 +79,12 @@ public final class Subrequests<R extends Subrequests.Result> {
     private final long timeoutNanos;
     private final Iterator<? extends Subrequest<R>> requests;
     private final Sink<R> sink;
-    private final Quota places;
-    private final Quota responseBytes;
+    private final Quota requestQuota;
+    private final Quota responseQuota;
     private final Queue<Slot> window = new ArrayDeque<>();
     private final Queue<Slot> startable = new ArrayDeque<>();
-    private final Map<Key, Slot> lastOfKey = new HashMap<>();
-    private int running;
+    private final Map<Key, Slot> lastSlotByKey = new HashMap<>();
+    private int runningCount;
     private boolean hasEnded;
 
     /**
@@ -104,8 +104,8 @@ public final class Subrequests<R extends Subrequests.Result> {
         this.timeoutNanos = timeoutNanos;
         this.requests = requests;
         this.sink = sink;
-        this.places = exchange.client().share().requests();
-        this.responseBytes = exchange.client().share().bytesOut();
+        this.requestQuota = exchange.client().quotas().requests();
+        this.responseQuota = exchange.client().quotas().bytesOut();
     }
 
     /** Delivers and starts as much as is possible now. */
@@ -114,119 +114,120 @@ public final class Subrequests<R extends Subrequests.Result> {
             return;
         }
         // A failure here ends the response, and the quotas are then returned below.
-        exchange.attempt(this::advance);
-        if (running == 0 && (exchange.isOver() || window.isEmpty())) {
+        exchange.runGuarded(this::advance);
+        if (runningCount == 0 && (exchange.isDone() || window.isEmpty())) {
             hasEnded = true;
             window.stream().map(slot -> slot.result).forEach(this::release);
-            exchange.attempt(sink::end);
+            exchange.runGuarded(sink::end);
         }
     }
 
     private void advance() {
-        while (mayProceed() && !window.isEmpty()) {
+        while (canDeliverResults() && !window.isEmpty()) {
             R result = window.element().result;
             if (result == null) {
                 break;
             }
             Subrequest<R> delivered = window.remove().request;
             release(result);
-            Problem loss = delivered.operation() == ApiOperation.GET ? exchange.lostAccess() : null;
-            sink.accept(loss == null ? result : delivered.failed(loss));
+            Problem denial =
+                    delivered.operation() == ApiOperation.GET ? exchange.recheckAccess() : null;
+            sink.accept(denial == null ? result : delivered.failureResult(denial));
         }
-        while (window.size() < WINDOW && requests.hasNext()) {
+        while (window.size() < MAX_OUTSTANDING_REQUESTS && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
         }
         // The HTTP request's own place covers one, so a batch slows down at the limit.
-        while (mayProceed()
+        while (canDeliverResults()
                 && !startable.isEmpty()
-                && (running == 0 || places.tryTake(1) == null)) {
+                && (runningCount == 0 || requestQuota.acquireOrGetRejection(1) == null)) {
             start(startable.remove());
         }
     }
 
-    private boolean mayProceed() {
-        return !exchange.isOver() && sink.isReady();
+    private boolean canDeliverResults() {
+        return !exchange.isDone() && sink.isReady();
     }
 
     private void enqueue(Slot slot) {
         window.add(slot);
         Key key = slot.request.key();
-        Slot previous = key == null ? null : lastOfKey.put(key, slot);
+        Slot previous = key == null ? null : lastSlotByKey.put(key, slot);
         if (previous == null) {
             startable.add(slot);
         } else {
-            previous.nextOfKey = slot;
+            previous.nextForKey = slot;
         }
     }
 
     private void start(Slot slot) {
-        running++;
+        runningCount++;
         slot.startedNanos = System.nanoTime();
-        String closed = gate.closedBecause();
-        if (closed != null) {
-            fail(slot, Problem.notReady(closed));
+        String closedReason = gate.closedReason();
+        if (closedReason != null) {
+            fail(slot, Problem.notReady(closedReason));
         } else {
-            admission.enter(
+            admission.admit(
                     exchange,
                     timeoutNanos,
-                    leftNanos -> admitted(slot, leftNanos),
+                    remainingNanos -> onAdmitted(slot, remainingNanos),
                     () -> fail(slot, Problem.overloaded()));
         }
     }
 
-    private void admitted(Slot slot, long leftNanos) {
+    private void onAdmitted(Slot slot, long remainingNanos) {
         try {
-            if (exchange.isOver()) {
+            if (exchange.isDone()) {
                 fail(slot, Problem.badRequest("the client has disconnected"));
             } else {
                 exchange.requireAccess();
-                slot.request.start(leftNanos, result -> complete(slot, result));
+                slot.request.start(remainingNanos, result -> complete(slot, result));
             }
         } catch (RequestRejectedException e) {
             fail(slot, e.problem());
         } catch (RuntimeException e) {
-            exchange.report().failed(e);
+            exchange.telemetry().logFailure(e);
             fail(slot, Problem.internal());
         }
     }
 
     private void fail(Slot slot, Problem problem) {
-        complete(slot, slot.request.failed(problem));
+        complete(slot, slot.request.failureResult(problem));
     }
 
     /** Called on any thread. Values count against the limit from here until their delivery. */
     private void complete(Slot slot, R result) {
         boolean isLarge = result.bytes() > HttpExchange.SMALL_RESPONSE_BYTES;
-        Problem rejection = isLarge ? responseBytes.tryTake(0) : null;
-        R kept = rejection == null ? result : slot.request.failed(rejection);
-        responseBytes.take(kept.bytes());
-        exchange.onLoop(() -> completed(slot, kept));
+        Problem rejection = isLarge ? responseQuota.acquireOrGetRejection(0) : null;
+        R finalResult = rejection == null ? result : slot.request.failureResult(rejection);
+        responseQuota.forceAcquire(finalResult.bytes());
+        exchange.runOnEventLoop(() -> onCompleted(slot, finalResult));
     }
 
-    private void completed(Slot slot, R result) {
-        if (--running > 0) {
-            places.giveBack(1);
+    private void onCompleted(Slot slot, R result) {
+        if (--runningCount > 0) {
+            requestQuota.release(1);
         }
         slot.result = result;
         Key key = slot.request.key();
-        if (slot.nextOfKey != null) {
-            startable.add(slot.nextOfKey);
+        if (slot.nextForKey != null) {
+            startable.add(slot.nextForKey);
         } else if (key != null) {
-            lastOfKey.remove(key);
+            lastSlotByKey.remove(key);
         }
         RequestMeter meter = exchange.meter();
-        meter.completed(
+        meter.recordOperation(
                 slot.request.operation(), result.status(), System.nanoTime() - slot.startedNanos);
         Problem problem = result.problem();
         if (problem != null) {
-            meter.rejected(problem.code());
+            meter.recordRejection(problem.code());
         }
         resume();
     }
 
     private void release(@Nullable R result) {
         if (result != null) {
-            responseBytes.giveBack(result.bytes());
+            responseQuota.release(result.bytes());
         }
     }
 }

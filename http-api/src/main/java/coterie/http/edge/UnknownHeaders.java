@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class UnknownHeaders {
 
     /** Keeps the response within the header buffers of proxies. */
-    static final int MAX_NAMED = 8;
+    static final int MAX_REPORTED = 8;
 
     static final int MAX_NAME_LENGTH = 64;
 
@@ -30,16 +30,16 @@ final class UnknownHeaders {
     private static final String IGNORED = "Coterie-Ignored";
     private static final String PREFIX = "coterie";
 
-    private final List<String> known;
+    private final List<String> knownHeaders;
     private final Set<String> logged = new HashSet<>();
 
     /**
-     * @param ofRoutes the headers that the routes read, besides those that the edge reads
+     * @param routeHeaders the headers that the routes read, besides those that the edge reads
      */
-    UnknownHeaders(List<CharSequence> ofRoutes) {
-        this.known =
+    UnknownHeaders(List<CharSequence> routeHeaders) {
+        this.knownHeaders =
                 Stream.concat(
-                                ofRoutes.stream(),
+                                routeHeaders.stream(),
                                 Stream.of(RequestTelemetry.EXPLAIN, BrowserGuard.CONSOLE))
                         .map(name -> name.toString().toLowerCase(Locale.ROOT))
                         .toList();
@@ -53,7 +53,7 @@ final class UnknownHeaders {
             if (isUnknown(name)) {
                 unknown = unknown == null ? new TreeSet<>() : unknown;
                 unknown.add(name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)));
-                if (unknown.size() == MAX_NAMED) {
+                if (unknown.size() == MAX_REPORTED) {
                     break;
                 }
             }
@@ -68,7 +68,7 @@ final class UnknownHeaders {
     private boolean isUnknown(String name) {
         int start = name.regionMatches(true, 0, "x-", 0, 2) ? 2 : 0;
         return name.regionMatches(true, start, PREFIX, 0, PREFIX.length())
-                && !known.contains(name.toLowerCase(Locale.ROOT));
+                && !knownHeaders.contains(name.toLowerCase(Locale.ROOT));
     }
 
     private synchronized void logOnce(String name) {
@@ -76,7 +76,7 @@ final class UnknownHeaders {
             LOG.warn(
                     "ignoring the unknown request header '{}'; the nearest known one is '{}'",
                     name,
-                    NameSuggester.to(name, known));
+                    NameSuggester.nearest(name, knownHeaders));
         }
     }
 }

@@ -11,14 +11,14 @@ public final class VersionGate {
     private VersionGate() {}
 
     public static void require(ClusterView cluster, ClusterVersion version, String feature) {
-        if (!cluster.agreed().supports(version)) {
+        if (!cluster.metadata().supports(version)) {
             throw new RequestRejectedException(
                     Problem.notReady(Failure.NotReady.untilUpgrade(feature).reason()));
         }
     }
 
     /** Keeps a bucket name or pattern that version 0.2.0 cannot parse out of the metadata log. */
-    public static void requireForName(ClusterView cluster, String bucket) {
+    public static void requireBucketNameSupport(ClusterView cluster, String bucket) {
         if (Key.hasCollections(bucket)) {
             require(cluster, ClusterVersion.V0_3, "a bucket name that ends in '@'");
         }

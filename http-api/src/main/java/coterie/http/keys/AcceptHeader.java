@@ -16,16 +16,16 @@ final class AcceptHeader {
      * @param accept the header's text, or null
      * @param contentType of the value
      */
-    static boolean objectDocument(@Nullable String accept, String contentType) {
+    static boolean prefersObjectDocument(@Nullable String accept, String contentType) {
         if (accept == null
                 || !accept.toLowerCase(Locale.ROOT).contains(ObjectDocument.CONTENT_TYPE)) {
             return false;
         }
         String type = MediaType.of(contentType).type();
-        String group = type.substring(0, Math.max(0, type.indexOf('/'))) + "/*";
-        double document = 0;
-        double value = 0;
-        int valueRank = 0;
+        String wildcardType = type.substring(0, Math.max(0, type.indexOf('/'))) + "/*";
+        double documentQuality = 0;
+        double valueQuality = 0;
+        int bestSpecificity = 0;
         for (String range : accept.split(",", -1)) {
             int semicolon = range.indexOf(';');
             String name =
@@ -34,15 +34,18 @@ final class AcceptHeader {
                             .toLowerCase(Locale.ROOT);
             double quality = semicolon < 0 ? 1 : quality(range.substring(semicolon + 1));
             if (name.equals(ObjectDocument.CONTENT_TYPE)) {
-                document = Math.max(document, quality);
+                documentQuality = Math.max(documentQuality, quality);
             }
-            int rank = name.equals(type) ? 3 : name.equals(group) ? 2 : name.equals("*/*") ? 1 : 0;
-            if (rank > valueRank) {
-                valueRank = rank;
-                value = quality;
+            int specificity =
+                    name.equals(type)
+                            ? 3
+                            : name.equals(wildcardType) ? 2 : name.equals("*/*") ? 1 : 0;
+            if (specificity > bestSpecificity) {
+                bestSpecificity = specificity;
+                valueQuality = quality;
             }
         }
-        return document > 0 && document >= value;
+        return documentQuality > 0 && documentQuality >= valueQuality;
     }
 
     private static double quality(String parameters) {

@@ -32,7 +32,7 @@ final class BatchBody {
                                     "ttl",
                                     "expiresAt",
                                     "id"),
-                            MapUpdateBody.MEMBERS.stream())
+                            MapUpdateBody.OPERATIONS.stream())
                     .toList();
 
     /** One request of a batch. */
@@ -48,24 +48,24 @@ final class BatchBody {
     }
 
     /**
-     * @param isLines whether the body is newline-delimited JSON
+     * @param isNdjson whether the body is newline-delimited JSON
      * @throws RequestRejectedException naming the line that is wrong
      */
-    static List<Entry> parse(byte[] body, boolean isLines) {
+    static List<Entry> parse(byte[] body, boolean isNdjson) {
         try (JsonParser parser = Json.FACTORY.createParser(body)) {
-            return new BatchBody(parser, body).parse(isLines);
+            return new BatchBody(parser, body).parse(isNdjson);
         } catch (IOException e) {
             throw Json.notJson(e);
         }
     }
 
-    private List<Entry> parse(boolean isLines) {
+    private List<Entry> parse(boolean isNdjson) {
         try {
             // The parser also accepts UTF-16, but then has no byte offsets.
             if (parser.nextToken() != null && parser.currentTokenLocation().getByteOffset() < 0) {
                 throw RequestRejectedException.badRequest("the body must be in UTF-8");
             }
-            if (isLines) {
+            if (isNdjson) {
                 for (; parser.currentToken() != null; parser.nextToken()) {
                     readEntry("line " + parser.currentTokenLocation().getLineNr());
                 }
@@ -76,7 +76,7 @@ final class BatchBody {
             throw new RequestRejectedException(
                     Json.notJson(e)
                             .problem()
-                            .advising("see line " + parser.currentLocation().getLineNr()));
+                            .withAdvice("see line " + parser.currentLocation().getLineNr()));
         }
         if (entries.isEmpty()) {
             throw RequestRejectedException.badRequest(
@@ -100,27 +100,27 @@ final class BatchBody {
         require(parser.nextToken() == JsonToken.END_OBJECT && parser.nextToken() == null);
     }
 
-    private static void require(boolean hasShape) {
-        if (!hasShape) {
+    private static void require(boolean isWellFormed) {
+        if (!isWellFormed) {
             throw RequestRejectedException.badRequest(
                     "the body must be one object with only the array 'requests'; for one request"
                             + " per line, send Content-Type: "
-                            + BatchRoute.LINES_TYPE);
+                            + BatchRoute.NDJSON_TYPE);
         }
     }
 
-    private void readEntry(String place) throws IOException {
+    private void readEntry(String location) throws IOException {
         if (entries.size() == BatchRoute.MAX_REQUESTS) {
             throw new RequestRejectedException(
                     Problem.of(
                                     ProblemCode.VALUE_TOO_LARGE,
-                                    place
+                                    location
                                             + " exceeds the limit of "
                                             + BatchRoute.MAX_REQUESTS
                                             + " requests in a batch")
                             .with("limit", BatchRoute.MAX_REQUESTS));
         }
-        KeyEntry fields = KeyEntry.read(place, FIELDS, parser, body);
+        KeyEntry fields = KeyEntry.read(location, FIELDS, parser, body);
         String op = fields.required("op");
         ApiOperation operation =
                 switch (op) {
@@ -128,7 +128,7 @@ final class BatchBody {
                     case "put" -> ApiOperation.PUT;
                     case "update" -> ApiOperation.UPDATE;
                     case "delete" -> ApiOperation.DELETE;
-                    default -> throw fields.wrong("op", op, "get, put, update or delete");
+                    default -> throw fields.invalid("op", op, "get, put, update or delete");
                 };
         entries.add(new Entry(operation, fields));
     }

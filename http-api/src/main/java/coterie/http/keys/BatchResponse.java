@@ -19,26 +19,26 @@ import java.util.concurrent.TimeUnit;
 final class BatchResponse implements Subrequests.Sink<KeyResult> {
 
     /** Results are collected up to this size, because each write is a system call. */
-    private static final int PART_BYTES = 32 * 1024;
+    private static final int FLUSH_THRESHOLD_BYTES = 32 * 1024;
 
     /** A slow batch sends smaller parts, so that its client does not time out. */
-    private static final long PART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long FLUSH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final boolean isLines;
+    private final boolean isNdjson;
     private final StreamedResponse response;
     private final Runnable onEnd;
     private ByteArrayOutputStream part = new ByteArrayOutputStream();
-    private long partSinceNanos = System.nanoTime();
-    private boolean isFirst = true;
+    private long partStartNanos = System.nanoTime();
+    private boolean isFirstResult = true;
 
     /**
      * @param onReady called when the client has read some of the response
      */
-    BatchResponse(HttpExchange exchange, boolean isLines, Runnable onReady, Runnable onEnd) {
-        this.isLines = isLines;
+    BatchResponse(HttpExchange exchange, boolean isNdjson, Runnable onReady, Runnable onEnd) {
+        this.isNdjson = isNdjson;
         this.response =
                 new StreamedResponse(
-                        exchange, isLines ? BatchRoute.LINES_TYPE : Json.CONTENT_TYPE, onReady);
+                        exchange, isNdjson ? BatchRoute.NDJSON_TYPE : Json.CONTENT_TYPE, onReady);
         this.onEnd = onEnd;
     }
 
@@ -49,20 +49,20 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
 
     @Override
     public void accept(KeyResult result) {
-        append(isLines ? "" : isFirst ? "{\"results\":[" : ",");
-        isFirst = false;
+        append(isNdjson ? "" : isFirstResult ? "{\"results\":[" : ",");
+        isFirstResult = false;
         try (JsonGenerator json = Json.FACTORY.createGenerator(part)) {
             write(result, json);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        append(isLines ? "\n" : "");
+        append(isNdjson ? "\n" : "");
         long now = System.nanoTime();
-        if (part.size() >= PART_BYTES || now - partSinceNanos >= PART_NANOS) {
+        if (part.size() >= FLUSH_THRESHOLD_BYTES || now - partStartNanos >= FLUSH_INTERVAL_NANOS) {
             response.write(part.toByteArray());
             // A buffer that grew for a large value would be held outside every limit.
-            part = new ByteArrayOutputStream(PART_BYTES);
-            partSinceNanos = now;
+            part = new ByteArrayOutputStream(FLUSH_THRESHOLD_BYTES);
+            partStartNanos = now;
         }
     }
 
@@ -77,7 +77,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
             json.writeStringField("context", result.context());
         }
         if (result.expiresAtMillis() != Value.NEVER) {
-            json.writeStringField("expiresAt", Json.time(result.expiresAtMillis()));
+            json.writeStringField("expiresAt", Json.formatTime(result.expiresAtMillis()));
         }
         Siblings siblings = result.siblings();
         if (siblings != null) {
@@ -98,7 +98,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
     @Override
     public void end() {
         onEnd.run();
-        append(isLines ? "" : "]}");
+        append(isNdjson ? "" : "]}");
         response.end(part.toByteArray());
     }
 }

@@ -32,40 +32,43 @@ import org.jspecify.annotations.Nullable;
  * and would deadlock with a node that did both at once.
  */
 public record BatchRoute(
-        KeyOperations keys, AdmissionControl admission, ReadinessGate gate, int maxValueBytes) {
+        KeyOperations keyOperations,
+        AdmissionControl admission,
+        ReadinessGate gate,
+        int maxValueBytes) {
 
     public static final int MAX_REQUESTS = 1_000;
     public static final int MAX_BYTES = 8 << 20;
-    public static final String LINES_TYPE = "application/x-ndjson";
+    public static final String NDJSON_TYPE = "application/x-ndjson";
 
     public void post(HttpExchange exchange) {
-        RequestHeaders.rejectThoseOfOneKey(exchange.headers(), "a batch");
+        RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a batch");
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        boolean isLines = isLines(exchange);
-        BodyReader.hold(
+        boolean isNdjson = isNdjson(exchange);
+        BodyReader.readAndRetain(
                 exchange,
                 MAX_BYTES,
                 (bytes, body) -> {
                     Batch batch = new Batch(this, exchange);
-                    BatchBody.parse(bytes, isLines).forEach(batch::add);
-                    batch.run(timeoutNanos, isLines, body);
+                    BatchBody.parse(bytes, isNdjson).forEach(batch::add);
+                    batch.run(timeoutNanos, isNdjson, body);
                 });
     }
 
-    private static boolean isLines(HttpExchange exchange) {
+    private static boolean isNdjson(HttpExchange exchange) {
         String header =
                 Objects.requireNonNullElse(exchange.headers().get(HttpHeaders.CONTENT_TYPE), "");
         return switch (MediaType.of(header).type()) {
-            case LINES_TYPE -> true;
+            case NDJSON_TYPE -> true;
             case Json.CONTENT_TYPE -> false;
             default ->
-                    throw HeaderValues.oneOf(
-                            "Content-Type", header, LINES_TYPE + " or " + Json.CONTENT_TYPE);
+                    throw HeaderValues.invalidValue(
+                            "Content-Type", header, NDJSON_TYPE + " or " + Json.CONTENT_TYPE);
         };
     }
 
     /** The bucket and the kind of a request, which determine what its headers mean. */
-    private record Scope(String bucket, RequestKind kind) {}
+    private record OptionsCacheKey(String bucket, RequestKind kind) {}
 
     /** Starts a validated request. */
     private interface Action {
@@ -81,7 +84,7 @@ public record BatchRoute(
         }
 
         @Override
-        public KeyResult failed(Problem problem) {
+        public KeyResult failureResult(Problem problem) {
             return KeyResult.failed(key, problem);
         }
     }
@@ -92,8 +95,8 @@ public record BatchRoute(
         private final BatchRoute route;
         private final HttpExchange exchange;
         private final List<Item> items = new ArrayList<>();
-        private final Map<Scope, RequestHeaders> headers = new HashMap<>();
-        private @Nullable Subrequests<KeyResult> running;
+        private final Map<OptionsCacheKey, RequestHeaders> optionsCache = new HashMap<>();
+        private @Nullable Subrequests<KeyResult> subrequests;
 
         Batch(BatchRoute route, HttpExchange exchange) {
             this.route = route;
@@ -115,52 +118,62 @@ public record BatchRoute(
 
         private Action action(Key key, BatchBody.Entry entry) {
             boolean isRead = entry.operation() == ApiOperation.GET;
-            RequestFilter.require(
+            RequestFilter.requireRole(
                     exchange, isRead ? Grant.Role.READ : Grant.Role.WRITE, key.bucket());
-            RequestHeaders asked =
-                    headers.computeIfAbsent(
-                            new Scope(key.bucket(), isRead ? RequestKind.READ : RequestKind.WRITE),
-                            scope -> route.keys().headers(exchange, scope.bucket(), scope.kind()));
-            ContextTokens.Seen seen =
-                    ContextTokens.seen(key, entry.fields().optional("context"), "context");
-            KeyWrite write = writeOf(key, entry);
+            RequestHeaders options =
+                    optionsCache.computeIfAbsent(
+                            new OptionsCacheKey(
+                                    key.bucket(), isRead ? RequestKind.READ : RequestKind.WRITE),
+                            cacheKey ->
+                                    route.keyOperations()
+                                            .parseOptions(
+                                                    exchange, cacheKey.bucket(), cacheKey.kind()));
+            ContextTokens.ClientContext context =
+                    ContextTokens.decodeOptional(
+                            key, entry.fields().optional("context"), "context");
+            KeyWrite write = parseWrite(key, entry);
             return isRead
-                    ? (nanos, listener) -> route.keys().read(key, seen, asked, nanos, listener)
-                    : (nanos, listener) ->
-                            route.keys().write(key, write, seen, asked, nanos, listener);
+                    ? (timeoutNanos, listener) ->
+                            route.keyOperations()
+                                    .read(key, context, options, timeoutNanos, listener)
+                    : (timeoutNanos, listener) ->
+                            route.keyOperations()
+                                    .write(key, write, context, options, timeoutNanos, listener);
         }
 
-        private KeyWrite update(Key key, KeyEntry fields) {
-            byte[] json = fields.update();
+        private KeyWrite parseMapUpdate(Key key, KeyEntry fields) {
+            byte[] json = fields.mapUpdateJson();
             if (json == null) {
-                throw fields.wrong("has none of " + MapUpdateBody.MEMBERS);
+                throw fields.invalid("has none of " + MapUpdateBody.OPERATIONS);
             }
             if (fields.value(_ -> Value.NEVER) != null) {
-                throw fields.wrong("has a value, but only a put takes one");
+                throw fields.invalid("has a value, but only a put takes one");
             }
             int maxBytes = MapUpdateBody.maxBytes(route.maxValueBytes());
             if (json.length > maxBytes) {
                 throw new RequestRejectedException(
                         BodyReader.tooLarge("the update of " + json.length + " bytes", maxBytes));
             }
-            String requestId = StrongHeaders.requestId("id", fields.optional("id"));
-            return route.keys().update(key, json, requestId, route.maxValueBytes(), false);
+            String requestId = StrongKeyHeaders.requestId("id", fields.optional("id"));
+            return route.keyOperations()
+                    .parseMapUpdate(key, json, requestId, route.maxValueBytes(), false);
         }
 
-        private KeyWrite writeOf(Key key, BatchBody.Entry entry) {
+        private KeyWrite parseWrite(Key key, BatchBody.Entry entry) {
             if (entry.operation() == ApiOperation.UPDATE) {
-                return update(key, entry.fields());
+                return parseMapUpdate(key, entry.fields());
             }
-            if (entry.fields().update() != null || entry.fields().optional("id") != null) {
+            if (entry.fields().mapUpdateJson() != null || entry.fields().optional("id") != null) {
                 throw entry.fields()
-                        .wrong("has 'id' or changes to a map, but only an update takes those");
+                        .invalid("has 'id' or changes to a map, but only an update takes those");
             }
             Value value =
                     entry.fields()
-                            .value(expiry -> expiry.resolve(route.keys().cluster(), key.bucket()));
+                            .value(expiry ->
+                                    expiry.resolve(route.keyOperations().cluster(), key.bucket()));
             if ((entry.operation() == ApiOperation.PUT) != (value != null)) {
                 throw entry.fields()
-                        .wrong(
+                        .invalid(
                                 value == null
                                         ? "is a put, but has none of json, text and base64"
                                         : "has a value, but only a put takes one");
@@ -174,11 +187,11 @@ public record BatchRoute(
             return value == null ? KeyWrite.DELETE : new KeyWrite.Store(value);
         }
 
-        void run(long timeoutNanos, boolean isLines, BodyReader body) {
+        void run(long timeoutNanos, boolean isNdjson, BodyReader body) {
             rejectMalformedHeaders();
             BatchResponse response =
-                    new BatchResponse(exchange, isLines, this::resume, body::release);
-            running =
+                    new BatchResponse(exchange, isNdjson, this::resume, body::release);
+            subrequests =
                     new Subrequests<>(
                             exchange,
                             route.admission(),
@@ -193,7 +206,7 @@ public record BatchRoute(
         private void rejectMalformedHeaders() {
             for (RequestKind kind : List.of(RequestKind.READ, RequestKind.WRITE)) {
                 try {
-                    var _ = route.keys().headers(exchange, "", kind);
+                    var _ = route.keyOperations().parseOptions(exchange, "", kind);
                 } catch (RequestRejectedException e) {
                     if (e.problem().code() != ProblemCode.INVALID_QUORUM) {
                         throw e;
@@ -203,7 +216,7 @@ public record BatchRoute(
         }
 
         private void resume() {
-            Objects.requireNonNull(running).resume();
+            Objects.requireNonNull(subrequests).resume();
         }
     }
 }

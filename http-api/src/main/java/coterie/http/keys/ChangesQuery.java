@@ -30,7 +30,7 @@ final class ChangesQuery {
     private ChangesQuery() {}
 
     static FeedRequest parse(MultiMap headers, RequestTarget target, int partitions) {
-        RequestHeaders.rejectThoseOfOneKey(headers, "a change feed");
+        RequestHeaders.rejectSingleKeyHeaders(headers, "a change feed");
         for (CharSequence name :
                 List.of(
                         RequestHeaders.N,
@@ -42,18 +42,18 @@ final class ChangesQuery {
                         name + " does not apply to a change feed, which always reads a majority");
             }
         }
-        Map<String, byte[]> parameters = target.parameters(PARAMETERS);
+        Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
         ChangeFilter filter = filter(KeyPath.bucket(target.path()), parameters, partitions);
         String limitText = text(parameters, "limit", Integer.toString(FeedRequest.MAX_EVENTS));
-        int limit = Numbers.positive(limitText);
+        int limit = Numbers.parseNonNegative(limitText);
         if (limit < 1 || limit > FeedRequest.MAX_EVENTS) {
-            throw HeaderValues.oneOf(
+            throw HeaderValues.invalidValue(
                     "query parameter limit",
                     limitText,
                     "a number from 1 to " + FeedRequest.MAX_EVENTS);
         }
-        String resumed = HeaderValues.only(headers, ServerSentEvents.LAST_EVENT_ID);
-        String since = resumed != null ? resumed : text(parameters, "since", "start");
+        String lastEventId = HeaderValues.singleValue(headers, ServerSentEvents.LAST_EVENT_ID);
+        String since = lastEventId != null ? lastEventId : text(parameters, "since", "start");
         return new FeedRequest(
                 filter,
                 since.equals("start") || since.equals("now") ? null : cursor(since, filter),
@@ -63,23 +63,23 @@ final class ChangesQuery {
                 HeaderValues.timeoutNanos(headers));
     }
 
-    private static String text(Map<String, byte[]> parameters, String name, String standard) {
-        byte[] given = parameters.get(name);
-        return given == null ? standard : new String(given, UTF_8);
+    private static String text(Map<String, byte[]> parameters, String name, String defaultValue) {
+        byte[] value = parameters.get(name);
+        return value == null ? defaultValue : new String(value, UTF_8);
     }
 
     private static ChangeFilter filter(
             String bucket, Map<String, byte[]> parameters, int partitions) {
         String strong = text(parameters, "strong", "false");
         if (!strong.equals("true") && !strong.equals("false")) {
-            throw HeaderValues.oneOf("query parameter strong", strong, "true or false");
+            throw HeaderValues.invalidValue("query parameter strong", strong, "true or false");
         }
         String partText = text(parameters, "part", "1/1");
         Matcher matcher = PART.matcher(partText);
         int part = matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
         int parts = part == 0 ? 0 : Integer.parseInt(matcher.group(2));
         if (part < 1 || part > parts || parts > partitions) {
-            throw HeaderValues.oneOf(
+            throw HeaderValues.invalidValue(
                     "query parameter part",
                     partText,
                     "I/K, such as 2/8, with I from 1 to K and K from 1 to " + partitions);
@@ -87,7 +87,8 @@ final class ChangesQuery {
         return new ChangeFilter(
                 bucket,
                 strong.equals("true"),
-                Objects.requireNonNullElse(ListRoute.key(parameters, "prefix"), new byte[0]),
+                Objects.requireNonNullElse(
+                        ListRoute.parseKeyParameter(parameters, "prefix"), new byte[0]),
                 (part - 1) * partitions / parts,
                 part * partitions / parts);
     }

@@ -28,13 +28,13 @@ public final class ChangesRoute {
 
     private final Watches watches;
     private final Counter events;
-    private final Counter expired;
+    private final Counter expiredCursors;
 
     public ChangesRoute(Watches watches, Meters meters) {
         this.watches = watches;
         this.events =
                 meters.counter("coterie.feed.events", "Events sent to consumers of change feeds");
-        this.expired =
+        this.expiredCursors =
                 meters.counter(
                         "coterie.feed.expired.cursors",
                         "Requests rejected with 410 cursor-expired");
@@ -52,7 +52,7 @@ public final class ChangesRoute {
             watches.admit(exchange, () -> subscription.cancel.run());
         }
         // A stream's first page does not wait, so that the client gets the status at once.
-        subscription.fetch(isStream ? request.waiting(0) : request);
+        subscription.fetch(isStream ? request.withWait(0) : request);
     }
 
     private Problem problem(FeedOutcome.Rejection rejection, String bucket) {
@@ -63,7 +63,7 @@ public final class ChangesRoute {
                             + bucket
                             + "' has no change feed: set its property changes, for example to 7d");
         }
-        expired.increment();
+        expiredCursors.increment();
         String cause =
                 rejection == FeedOutcome.Rejection.TOO_OLD
                         ? "the consumer last caught up longer ago than the bucket's property changes allowed"
@@ -72,8 +72,8 @@ public final class ChangesRoute {
                 ProblemCode.CURSOR_EXPIRED, cause + "; discard the copy, and use since=start");
     }
 
-    private static String cursor(FeedOutcome.Events page, ChangeFilter keys) {
-        String text = page.cursor().encode(keys);
+    private static String cursor(FeedOutcome.Events page, ChangeFilter filter) {
+        String text = page.cursor().encode(filter);
         if (text.length() > FeedCursor.MAX_LENGTH) {
             throw RequestRejectedException.badRequest(
                     "a cursor over "
@@ -109,23 +109,25 @@ public final class ChangesRoute {
         private final HttpExchange exchange;
         private final @Nullable StreamedResponse stream;
         private Runnable cancel = () -> {};
-        private @Nullable FeedRequest next;
-        private boolean hasBegun;
+        private @Nullable FeedRequest nextRequest;
+        private boolean hasStarted;
 
         Subscription(HttpExchange exchange, boolean isStream) {
             this.exchange = exchange;
             this.stream =
                     isStream
                             ? new StreamedResponse(
-                                    exchange, ServerSentEvents.CONTENT_TYPE, this::proceed)
+                                    exchange, ServerSentEvents.CONTENT_TYPE, this::fetchNextIfReady)
                             : null;
         }
 
         void fetch(FeedRequest request) {
             Consumer<FeedOutcome> listener =
-                    outcome -> exchange.onLoop(sizeBytes(outcome), () -> fetched(request, outcome));
+                    outcome ->
+                            exchange.runOnEventLoop(
+                                    sizeBytes(outcome), () -> onFetched(request, outcome));
             watches.admission()
-                    .enter(
+                    .admit(
                             exchange,
                             request.timeoutNanos() + request.waitNanos(),
                             null,
@@ -138,8 +140,8 @@ public final class ChangesRoute {
                     : 0;
         }
 
-        private void fetched(FeedRequest request, FeedOutcome outcome) {
-            if (exchange.isOver()) {
+        private void onFetched(FeedRequest request, FeedOutcome outcome) {
+            if (exchange.isDone()) {
                 exchange.abandon();
                 return;
             }
@@ -147,8 +149,8 @@ public final class ChangesRoute {
             switch (outcome) {
                 case FeedOutcome.Events page -> send(request, page);
                 case FeedOutcome.Rejection rejection ->
-                        exchange.problem(problem(rejection, request.filter().bucket()));
-                case Failure failure -> exchange.problem(FailureMapper.problem(failure, false));
+                        exchange.sendProblem(problem(rejection, request.filter().bucket()));
+                case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
             }
         }
 
@@ -159,19 +161,19 @@ public final class ChangesRoute {
                 exchange.end(200, HttpExchange.JSON_TYPE, body);
                 return;
             }
-            if (!hasBegun) {
-                hasBegun = true;
+            if (!hasStarted) {
+                hasStarted = true;
                 exchange.header("X-Accel-Buffering", "no");
             }
             stream.write(body);
-            next = request.after(page.cursor(), STREAM_WAIT_NANOS);
-            proceed();
+            nextRequest = request.after(page.cursor(), STREAM_WAIT_NANOS);
+            fetchNextIfReady();
         }
 
-        private void proceed() {
-            FeedRequest request = next;
+        private void fetchNextIfReady() {
+            FeedRequest request = nextRequest;
             if (request != null && stream != null && !stream.isFull()) {
-                next = null;
+                nextRequest = null;
                 fetch(request);
             }
         }

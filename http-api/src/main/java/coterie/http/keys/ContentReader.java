@@ -26,15 +26,16 @@ public final class ContentReader {
     /**
      * Reads the value that a request brings.
      *
-     * @param whole takes it, with its body, which is to be released once the value is dealt with
+     * @param onContent takes it, with its body, which is to be released once the value is dealt
+     *     with
      * @throws RequestRejectedException where its headers say that it is not stored as it comes
      */
-    void read(HttpExchange exchange, BiConsumer<Content, BodyReader> whole) {
+    void read(HttpExchange exchange, BiConsumer<Content, BodyReader> onContent) {
         String contentType = contentType(exchange);
-        BodyReader.hold(
+        BodyReader.readAndRetain(
                 exchange,
                 maxValueBytes,
-                (body, reader) -> whole.accept(new Content(contentType, body), reader));
+                (body, reader) -> onContent.accept(new Content(contentType, body), reader));
     }
 
     private static String contentType(HttpExchange exchange) {

@@ -33,8 +33,8 @@ public final class ContextTokens {
     /** The most characters of a token that is read; longer ones are rejected unread. */
     public static final int MAX_LENGTH = 24 * 1024;
 
-    private static final byte PLAIN = 1;
-    private static final byte TIMED = 2;
+    private static final byte FORMAT_PLAIN = 1;
+    private static final byte FORMAT_WITH_WRITE_TIME = 2;
     private static final int CHECKSUM_BYTES = 8;
 
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
@@ -49,18 +49,18 @@ public final class ContextTokens {
      * @param latestMillis their greatest write time in milliseconds since 1970, or null if the
      *     token has none
      */
-    public record Seen(CausalContext context, @Nullable Long latestMillis) {}
+    public record ClientContext(CausalContext context, @Nullable Long latestMillis) {}
 
     /**
      * The token of this key for a client that has seen the context.
      *
-     * @param latestMillis the greatest write time among it, or null for none
+     * @param latestWriteMillis the greatest write time among it, or null for none
      */
-    public static String encode(Key key, CausalContext context, @Nullable Long latestMillis) {
+    public static String encode(Key key, CausalContext context, @Nullable Long latestWriteMillis) {
         Output output = new Output();
-        output.u8(latestMillis == null ? PLAIN : TIMED);
-        if (latestMillis != null) {
-            output.u64(latestMillis);
+        output.u8(latestWriteMillis == null ? FORMAT_PLAIN : FORMAT_WITH_WRITE_TIME);
+        if (latestWriteMillis != null) {
+            output.u64(latestWriteMillis);
         }
         VersionCodec.encode(output, context);
         output.u64(checksum(output.array(), output.size(), key));
@@ -73,7 +73,7 @@ public final class ContextTokens {
      * @throws IllegalArgumentException saying what is wrong, where the token is not one that {@link
      *     #encode} made for this very key
      */
-    public static Seen decode(Key key, String token) {
+    public static ClientContext decode(Key key, String token) {
         if (token.length() > MAX_LENGTH) {
             throw new IllegalArgumentException(
                     "has "
@@ -83,25 +83,25 @@ public final class ContextTokens {
                             + " are allowed");
         }
         byte[] bytes = base64(token);
-        int body = bytes.length - CHECKSUM_BYTES;
-        if (body < 1) {
+        int payloadLength = bytes.length - CHECKSUM_BYTES;
+        if (payloadLength < 1) {
             throw new IllegalArgumentException("is too short: truncated");
         }
-        if (bytes[0] != PLAIN && bytes[0] != TIMED) {
+        if (bytes[0] != FORMAT_PLAIN && bytes[0] != FORMAT_WITH_WRITE_TIME) {
             throw new IllegalArgumentException("has the unknown format " + bytes[0]);
         }
-        if (ByteBuffer.wrap(bytes).getLong(body) != checksum(bytes, body, key)) {
+        if (ByteBuffer.wrap(bytes).getLong(payloadLength) != checksum(bytes, payloadLength, key)) {
             throw new IllegalArgumentException(
                     "was altered or truncated, or belongs to another key");
         }
         try {
-            Input input = new Input(bytes, 1, body - 1);
-            Long latestMillis = bytes[0] == TIMED ? input.u64() : null;
+            Input input = new Input(bytes, 1, payloadLength - 1);
+            Long latestWriteMillis = bytes[0] == FORMAT_WITH_WRITE_TIME ? input.u64() : null;
             CausalContext context = VersionCodec.decodeContext(input);
             if (input.remaining() > 0) {
                 throw new IllegalArgumentException("has trailing bytes");
             }
-            return new Seen(context, latestMillis);
+            return new ClientContext(context, latestWriteMillis);
         } catch (MalformedException e) {
             throw new IllegalArgumentException("is malformed: " + e.getMessage(), e);
         }
@@ -143,7 +143,8 @@ public final class ContextTokens {
      * @param name the header or field that had it
      * @throws RequestRejectedException if it is not a token of this key
      */
-    static @Nullable Seen seen(Key key, @Nullable String token, CharSequence name) {
+    static @Nullable ClientContext decodeOptional(
+            Key key, @Nullable String token, CharSequence name) {
         try {
             return token == null ? null : decode(key, token);
         } catch (IllegalArgumentException e) {

@@ -21,13 +21,13 @@ public final class EmbeddedValue {
      *
      * @throws IOException where it cannot be written in that, so that no character becomes another
      */
-    public static byte[] encoded(String text, String contentType) throws IOException {
+    public static byte[] encodeText(String text, String contentType) throws IOException {
         Charset charset = MediaType.of(contentType).charset();
         if (charset == null || !charset.canEncode()) {
             throw new IOException("the charset of '" + contentType + "' is not supported");
         }
         try {
-            return encoded(text, charset);
+            return encodeText(text, charset);
         } catch (CharacterCodingException e) {
             throw new IOException(
                     "its text has characters that '" + contentType + "' cannot encode", e);
@@ -39,7 +39,7 @@ public final class EmbeddedValue {
      *
      * @throws CharacterCodingException where the charset lacks a character of it
      */
-    public static byte[] encoded(String text, Charset charset) throws CharacterCodingException {
+    public static byte[] encodeText(String text, Charset charset) throws CharacterCodingException {
         ByteBuffer buffer = charset.newEncoder().encode(CharBuffer.wrap(text));
         byte[] bytes = new byte[buffer.remaining()];
         buffer.get(bytes);
@@ -50,14 +50,14 @@ public final class EmbeddedValue {
      * The value's own bytes; if exact, all that stands between the colon and what follows the
      * value.
      */
-    public static byte[] json(JsonParser parser, byte[] document, boolean exact)
+    public static byte[] readJson(JsonParser parser, byte[] document, boolean keepWhitespace)
             throws IOException {
         int from = (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren();
         // A text is read lazily, and ends where the parser stands only once it has been.
         parser.finishToken();
         int to = (int) parser.currentLocation().getByteOffset();
-        if (!exact) {
+        if (!keepWhitespace) {
             return Arrays.copyOfRange(document, from, to);
         }
         int start = from;

@@ -21,18 +21,18 @@ final class EntityTag {
 
     private static final char[] HEX = "0123456789abcdef".toCharArray();
 
-    private long one = 0x9E3779B97F4A7C15L;
-    private long other = 0xC2B2AE3D27D4EB4FL;
+    private long highLane = 0x9E3779B97F4A7C15L;
+    private long lowLane = 0xC2B2AE3D27D4EB4FL;
 
     private EntityTag() {}
 
     static String of(Key key, Siblings siblings, boolean objectDocument) {
         EntityTag tag = new EntityTag();
         tag.add(objectDocument ? 1 : 0);
-        tag.add(key.wholeHash());
+        tag.add(key.fullKeyHash());
         CausalContext context = siblings.context();
         tag.add(context.vector());
-        tag.add(context.singles());
+        tag.add(context.singleDots());
         List<Sibling> values = siblings.values();
         tag.add(values.size());
         for (int i = 0; i < values.size(); i++) {
@@ -55,13 +55,13 @@ final class EntityTag {
 
     private void add(Dot dot) {
         add(dot.actor().incarnation());
-        add(dot.actor().birth());
+        add(dot.actor().firstCounter());
         add(dot.counter());
     }
 
     private void add(long value) {
-        one = mix(one ^ value);
-        other = mix(other + value);
+        highLane = mix(highLane ^ value);
+        lowLane = mix(lowLane + value);
     }
 
     private static long mix(long z) {
@@ -74,8 +74,8 @@ final class EntityTag {
         char[] chars = new char[34];
         chars[0] = '"';
         for (int i = 0; i < 16; i++) {
-            chars[1 + i] = HEX[(int) (one >>> (60 - 4 * i)) & 0xF];
-            chars[17 + i] = HEX[(int) (other >>> (60 - 4 * i)) & 0xF];
+            chars[1 + i] = HEX[(int) (highLane >>> (60 - 4 * i)) & 0xF];
+            chars[17 + i] = HEX[(int) (lowLane >>> (60 - 4 * i)) & 0xF];
         }
         chars[33] = '"';
         return new String(chars);

@@ -26,7 +26,7 @@ final class FailureMapper {
      */
     static Problem problem(Failure failure, boolean isWrite) {
         return switch (failure) {
-            case Failure.QuorumNotMet missed -> quorumNotMet(missed, isWrite);
+            case Failure.QuorumNotMet notMet -> quorumNotMet(notMet, isWrite);
             case Failure.InvalidQuorum invalid -> invalidQuorum(invalid);
             case Failure.Overloaded _ -> Problem.overloaded();
             case Failure.StorageFull _ ->
@@ -35,15 +35,15 @@ final class FailureMapper {
                             "the disk of the coordinating replica is full: nothing was written;"
                                     + " delete data or add disk space");
             case Failure.NotReady notReady -> Problem.notReady(notReady.reason());
-            case Failure.NoLease missing ->
+            case Failure.NoLease noLease ->
                     Problem.notReady(
                             "the ring lease of "
-                                    + missing.node()
+                                    + noLease.node()
                                     + " has expired because it cannot reach a majority of the"
                                     + " voters: restore that majority, try another node, or use a"
                                     + " sloppy quorum"
                                     + (isWrite ? "; nothing was written" : ""));
-            case Failure.Contended held -> contended(held.key(), isWrite);
+            case Failure.Contended contention -> contended(contention.key(), isWrite);
             case Failure.UnknownMember unknown ->
                     Problem.notFound("there is no member '" + unknown.node() + "' in this cluster");
         };
@@ -53,16 +53,16 @@ final class FailureMapper {
      * The same in a session. A node that is cut off loses its lease, and its client needs the same
      * advice before and after.
      */
-    static Problem ofSession(Failure failure, int majority, boolean isWrite) {
-        Failure shown =
-                failure instanceof Failure.NoLease missing
+    static Problem sessionProblem(Failure failure, int majority, boolean isWrite) {
+        Failure reported =
+                failure instanceof Failure.NoLease noLease
                         ? new Failure.QuorumNotMet(
                                         majority, 0, List.of(), Failure.Outcome.NOTHING_DONE)
-                                .withoutLease(missing.node())
+                                .withExpiredLease(noLease.node())
                         : failure;
-        Problem problem = problem(shown, isWrite);
-        return shown instanceof Failure.QuorumNotMet
-                ? problem.advising(
+        Problem problem = problem(reported, isWrite);
+        return reported instanceof Failure.QuorumNotMet
+                ? problem.withAdvice(
                         "a session requires a majority of the key's primaries: retry without"
                                 + " Coterie-Consistency to allow fallback nodes, and send"
                                 + " Coterie-Context to avoid older values of this key")
@@ -76,22 +76,23 @@ final class FailureMapper {
                                 "timed out waiting for '"
                                         + key
                                         + "', which other transactions held")
-                        .about(key);
+                        .withKey(key);
         return isWrite ? problem.with("outcome", "unknown") : problem;
     }
 
-    private static Problem quorumNotMet(Failure.QuorumNotMet missed, boolean isWrite) {
+    private static Problem quorumNotMet(Failure.QuorumNotMet notMet, boolean isWrite) {
         Map<String, Object> states = new LinkedHashMap<>();
-        for (Failure.ReplicaReport report : missed.replicas()) {
+        for (Failure.ReplicaReport report : notMet.replicas()) {
             states.put(report.replica().toString(), name(report.state()));
         }
-        boolean unknown = missed.outcome() == Failure.Outcome.UNKNOWN;
+        boolean unknown = notMet.outcome() == Failure.Outcome.UNKNOWN;
         String outcome = unknown ? "; the write may still take effect" : "; nothing was written";
-        String detail = shortfall(missed) + (isWrite ? outcome : "") + "; see 'coterie status'";
+        String detail =
+                describeShortfall(notMet) + (isWrite ? outcome : "") + "; see 'coterie status'";
         Problem problem =
                 Problem.of(ProblemCode.QUORUM_NOT_MET, detail)
-                        .with("required", missed.required())
-                        .with("received", missed.received())
+                        .with("required", notMet.required())
+                        .with("received", notMet.received())
                         .with("replicas", states);
         return isWrite ? problem.with("outcome", unknown ? "unknown" : "not-applied") : problem;
     }
@@ -100,20 +101,20 @@ final class FailureMapper {
      * A request fails as soon as its quorum is impossible. Healthy replicas may then not have
      * responded yet, so the number of responses would mislead.
      */
-    private static String shortfall(Failure.QuorumNotMet missed) {
+    private static String describeShortfall(Failure.QuorumNotMet notMet) {
         String causes =
-                missed.replicas().stream()
+                notMet.replicas().stream()
                         .map(FailureMapper::cause)
                         .filter(Objects::nonNull)
                         .collect(Collectors.joining(", "));
-        if (causes.isEmpty() && missed.received() >= missed.required()) {
+        if (causes.isEmpty() && notMet.received() >= notMet.required()) {
             return "enough replicas responded, but they lack a write that the context names, or"
                     + " concurrent requests for the key interfered";
         }
-        return missed.required()
-                + (missed.required() == 1 ? " replica" : " replicas")
+        return notMet.required()
+                + (notMet.required() == 1 ? " replica" : " replicas")
                 + " must respond, but "
-                + (causes.isEmpty() ? "only " + missed.received() + " did" : causes);
+                + (causes.isEmpty() ? "only " + notMet.received() + " did" : causes);
     }
 
     private static @Nullable String cause(Failure.ReplicaReport report) {
@@ -137,7 +138,7 @@ final class FailureMapper {
     private static Problem invalidQuorum(Failure.InvalidQuorum invalid) {
         int n = invalid.n();
         BucketProperties defaults = BucketProperties.DEFAULT;
-        int required = invalid.required() == null ? defaults.r().of(n) : invalid.required();
+        int required = invalid.required() == null ? defaults.r().resolve(n) : invalid.required();
         return Problem.invalidQuorum(
                 "N is "
                         + n
@@ -153,44 +154,45 @@ final class FailureMapper {
     }
 
     /** The problem that tells why the coordinating replica rejected a write. */
-    static Problem problem(Key key, Change.WriteRejection rejected, boolean isOfMap) {
+    static Problem problem(Key key, Change.WriteRejection rejected, boolean isMapUpdate) {
         return switch (rejected) {
             case Change.WrongType _ ->
                     Problem.of(
                             ProblemCode.CONFLICT,
-                            isOfMap
+                            isMapUpdate
                                     ? "'"
                                             + key
                                             + "' has a plain value: delete it before you update it as a map"
                                     : "'"
                                             + key
                                             + "' is a map: update it with POST, or delete it first");
-            case Change.TooManySiblings many when isOfMap -> fullMap(key, many.limit(), "entries");
-            case Change.SiblingsTooLarge large when isOfMap ->
-                    fullMap(key, large.limitBytes(), "bytes");
-            case Change.TooManySiblings many ->
+            case Change.TooManySiblings tooMany when isMapUpdate ->
+                    mapTooLarge(key, tooMany.limit(), "entries");
+            case Change.SiblingsTooLarge tooLarge when isMapUpdate ->
+                    mapTooLarge(key, tooLarge.limitBytes(), "bytes");
+            case Change.TooManySiblings tooMany ->
                     Problem.of(
                                     ProblemCode.TOO_MANY_SIBLINGS,
                                     "the key would have more than "
-                                            + many.limit()
+                                            + tooMany.limit()
                                             + " siblings: read, merge, and write with the context")
-                            .with("limit", many.limit());
-            case Change.SiblingsTooLarge large ->
+                            .with("limit", tooMany.limit());
+            case Change.SiblingsTooLarge tooLarge ->
                     Problem.of(
                                     ProblemCode.TOO_MANY_SIBLINGS,
                                     "the key's siblings would have more than "
-                                            + large.limitBytes()
+                                            + tooLarge.limitBytes()
                                             + " bytes together: read, merge, and write with the"
                                             + " context")
-                            .with("limit", large.limitBytes());
-            case Change.UnknownDots _ ->
+                            .with("limit", tooLarge.limitBytes());
+            case Change.UnissuedDot _ ->
                     Problem.badRequest(
                             "Coterie-Context covers writes that the coordinating replica never"
                                     + " made: read the key again to get a context from this cluster");
         };
     }
 
-    private static Problem fullMap(Key key, long limit, String unit) {
+    private static Problem mapTooLarge(Key key, long limit, String unit) {
         return Problem.of(
                         ProblemCode.TOO_MANY_SIBLINGS,
                         "the map '%s' would have more than %s %s: remove some entries, or use several keys"

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyEntry {
 
-    static final List<String> OF_SNAPSHOT = List.of("bucket", "key");
-    static final List<String> OF_TRANSACTION =
+    static final List<String> SNAPSHOT_FIELDS = List.of("bucket", "key");
+    static final List<String> TRANSACTION_FIELDS =
             List.of(
                     "bucket",
                     "key",
@@ -47,63 +47,63 @@ final class KeyEntry {
                     "ttl",
                     "expiresAt");
 
-    private static final List<String> VALUES = List.of("json", "text", "base64", "delete");
+    private static final List<String> VALUE_FIELDS = List.of("json", "text", "base64", "delete");
 
     /** So much of an offending text is repeated in a problem. */
-    private static final int SHOWN_LENGTH = 80;
+    private static final int MAX_QUOTED_LENGTH = 80;
 
-    private final String place;
-    private final Map<String, String> members = new HashMap<>();
+    private final String location;
+    private final Map<String, String> fields = new HashMap<>();
     private byte[] json = {};
-    private @Nullable ByteArrayOutputStream update;
+    private @Nullable ByteArrayOutputStream mapUpdateBuffer;
 
-    private KeyEntry(String place) {
-        this.place = place;
+    private KeyEntry(String location) {
+        this.location = location;
     }
 
     /**
      * Reads the fields of the entry at which the parser stands.
      *
-     * @param place names the entry in problems
+     * @param location names the entry in problems
      * @throws RequestRejectedException if a field is unknown, repeated or of the wrong type
      */
-    static KeyEntry read(String place, List<String> allowed, JsonParser parser, byte[] body)
+    static KeyEntry read(String location, List<String> allowed, JsonParser parser, byte[] body)
             throws IOException {
-        KeyEntry entry = new KeyEntry(place);
+        KeyEntry entry = new KeyEntry(location);
         if (parser.currentToken() != JsonToken.START_OBJECT) {
-            throw entry.wrong(
+            throw entry.invalid(
                     "is "
-                            + shown(parser.getText())
+                            + quote(parser.getText())
                             + ", but must be an object with "
-                            + OF_SNAPSHOT);
+                            + SNAPSHOT_FIELDS);
         }
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
-            if (!allowed.contains(name) || entry.members.containsKey(name)) {
-                throw entry.wrong(
-                        "has " + shown(name) + ", but may have only " + allowed + ", each once");
+            if (!allowed.contains(name) || entry.fields.containsKey(name)) {
+                throw entry.invalid(
+                        "has " + quote(name) + ", but may have only " + allowed + ", each once");
             }
-            entry.members.put(name, entry.member(name, parser, body));
+            entry.fields.put(name, entry.readField(name, parser, body));
         }
         return entry;
     }
 
     /** The entry as a part of a transaction. */
-    Part part(ToLongBiFunction<Expiry, String> expiries) {
+    Part toTransactionPart(ToLongBiFunction<Expiry, String> resolveExpiry) {
         Key key = strongKey();
         return new Part(
                 key,
                 condition(),
-                value(expiry -> expiries.applyAsLong(expiry, key.bucket())),
-                expiry().asSent());
+                value(expiry -> resolveExpiry.applyAsLong(expiry, key.bucket())),
+                expiry().originalText());
     }
 
     private Expiry expiry() {
         return Expiry.parse(
-                "ttl of " + place,
-                members.get("ttl"),
-                "expiresAt of " + place,
-                members.get("expiresAt"));
+                "ttl of " + location,
+                fields.get("ttl"),
+                "expiresAt of " + location,
+                fields.get("expiresAt"));
     }
 
     /**
@@ -115,53 +115,53 @@ final class KeyEntry {
         if (value instanceof Content content) {
             return content.expiringAt(expiresAt.applyAsLong(expiry));
         }
-        if (!expiry.equals(Expiry.OF_BUCKET)) {
-            throw wrong("has an expiry, but none of json, text and base64");
+        if (!expiry.equals(Expiry.BUCKET_DEFAULT)) {
+            throw invalid("has an expiry, but none of json, text and base64");
         }
         return value;
     }
 
     /** The fields that update a map, as a JSON object, or null if there are none. */
-    byte @Nullable [] update() {
-        if (update == null) {
+    byte @Nullable [] mapUpdateJson() {
+        if (mapUpdateBuffer == null) {
             return null;
         }
-        byte[] object = update.toByteArray();
+        byte[] object = mapUpdateBuffer.toByteArray();
         object[object.length - 1] = '}';
         return object;
     }
 
     @Nullable String optional(String name) {
-        return members.get(name);
+        return fields.get(name);
     }
 
     String required(String name) {
-        String text = members.get(name);
+        String text = fields.get(name);
         if (text == null) {
-            throw wrong("lacks '" + name + "'");
+            throw invalid("lacks '" + name + "'");
         }
         return text;
     }
 
-    private String member(String name, JsonParser parser, byte[] body) throws IOException {
+    private String readField(String name, JsonParser parser, byte[] body) throws IOException {
         JsonToken token = parser.nextToken();
-        if (MapUpdateBody.MEMBERS.contains(name)) {
-            if (update == null) {
-                update = new ByteArrayOutputStream();
-                update.write('{');
+        if (MapUpdateBody.OPERATIONS.contains(name)) {
+            if (mapUpdateBuffer == null) {
+                mapUpdateBuffer = new ByteArrayOutputStream();
+                mapUpdateBuffer.write('{');
             }
-            update.writeBytes(("\"" + name + "\":").getBytes(UTF_8));
-            update.writeBytes(EmbeddedValue.json(parser, body, false));
-            update.write(',');
+            mapUpdateBuffer.writeBytes(("\"" + name + "\":").getBytes(UTF_8));
+            mapUpdateBuffer.writeBytes(EmbeddedValue.readJson(parser, body, false));
+            mapUpdateBuffer.write(',');
             return "";
         }
         if (name.equals("json")) {
-            json = EmbeddedValue.json(parser, body, false);
+            json = EmbeddedValue.readJson(parser, body, false);
             return "";
         }
         boolean isFlag = name.equals("ifAbsent") || name.equals("delete");
         if (token != (isFlag ? JsonToken.VALUE_TRUE : JsonToken.VALUE_STRING)) {
-            throw wrong(name, parser.getText(), isFlag ? "true or omitted" : "a JSON string");
+            throw invalid(name, parser.getText(), isFlag ? "true or omitted" : "a JSON string");
         }
         return parser.getText();
     }
@@ -178,7 +178,7 @@ final class KeyEntry {
         if (bytes.length > Key.MAX_KEY_BYTES) {
             throw new RequestRejectedException(
                     KeyPath.tooLong(
-                            "the key of " + place + ", with " + bytes.length + " bytes,",
+                            "the key of " + location + ", with " + bytes.length + " bytes,",
                             Key.MAX_KEY_BYTES));
         }
         return key("", bytes);
@@ -188,15 +188,15 @@ final class KeyEntry {
         var _ = required("bucket");
         String key = required("key");
         if (!UTF_8.newEncoder().canEncode(key)) {
-            throw wrong("has a key with an unpaired surrogate");
+            throw invalid("has a key with an unpaired surrogate");
         }
-        return PercentEncoding.decodeText(key.getBytes(UTF_8), "the key of " + place);
+        return PercentEncoding.decodeText(key.getBytes(UTF_8), "the key of " + location);
     }
 
     private Key key(String bucketAdvice, byte[] bytes) {
         String bucket = required("bucket");
-        if (!Key.isBucket(bucket)) {
-            throw wrong(
+        if (!Key.isClientBucket(bucket)) {
+            throw invalid(
                     "bucket",
                     bucket,
                     "1 to "
@@ -205,7 +205,7 @@ final class KeyEntry {
                             + bucketAdvice);
         }
         if (bytes.length == 0 || bytes.length > Key.MAX_KEY_BYTES) {
-            throw wrong(
+            throw invalid(
                     "key",
                     required("key"),
                     "1 to " + Key.MAX_KEY_BYTES + " bytes, not " + bytes.length);
@@ -214,75 +214,77 @@ final class KeyEntry {
     }
 
     private Condition condition() {
-        String text = members.get("ifVersion");
-        boolean isAbsent = members.containsKey("ifAbsent");
+        String text = fields.get("ifVersion");
+        boolean isAbsent = fields.containsKey("ifAbsent");
         if (text == null) {
             return isAbsent ? Condition.Absent.ABSENT : Condition.Always.ALWAYS;
         }
         if (isAbsent) {
-            throw wrong("has both ifVersion and ifAbsent, but a key can have only one condition");
+            throw invalid("has both ifVersion and ifAbsent, but a key can have only one condition");
         }
         Version version = Version.parse(text);
         if (version == null) {
-            throw wrong(
+            throw invalid(
                     "ifVersion", text, "a version from a snapshot, or an ETag without its quotes");
         }
         return new Condition.Unchanged(version);
     }
 
     private @Nullable Value value() {
-        List<String> given = VALUES.stream().filter(members::containsKey).toList();
-        if (given.size() > 1) {
-            throw wrong("has " + given + ", but may have only one of " + VALUES);
+        List<String> presentFields = VALUE_FIELDS.stream().filter(fields::containsKey).toList();
+        if (presentFields.size() > 1) {
+            throw invalid("has " + presentFields + ", but may have only one of " + VALUE_FIELDS);
         }
-        if (given.isEmpty() || given.contains("delete")) {
-            if (members.containsKey("contentType")) {
-                throw wrong("has a contentType, but none of json, text and base64");
+        if (presentFields.isEmpty() || presentFields.contains("delete")) {
+            if (fields.containsKey("contentType")) {
+                throw invalid("has a contentType, but none of json, text and base64");
             }
-            return given.isEmpty() ? null : Tombstone.TOMBSTONE;
+            return presentFields.isEmpty() ? null : Tombstone.TOMBSTONE;
         }
-        String form = given.getFirst();
-        String text = members.getOrDefault(form, "");
+        String form = presentFields.getFirst();
+        String text = fields.getOrDefault(form, "");
         try {
             return switch (form) {
-                case "json" -> new Content(type(Json.CONTENT_TYPE), json);
+                case "json" -> new Content(contentType(Json.CONTENT_TYPE), json);
                 case "base64" ->
                         new Content(
-                                type(ContentReader.DEFAULT_CONTENT_TYPE),
+                                contentType(ContentReader.DEFAULT_CONTENT_TYPE),
                                 Base64.getDecoder().decode(text));
                 default -> {
-                    String type = type("text/plain; charset=utf-8");
-                    yield new Content(type, EmbeddedValue.encoded(text, type));
+                    String type = contentType("text/plain; charset=utf-8");
+                    yield new Content(type, EmbeddedValue.encodeText(text, type));
                 }
             };
         } catch (IOException | IllegalArgumentException e) {
-            throw wrong("has a " + form + " that cannot be stored: " + e.getMessage());
+            throw invalid("has a " + form + " that cannot be stored: " + e.getMessage());
         }
     }
 
     /** A read sends the type as a header, so it has only what a header can carry. */
-    private String type(String usual) {
-        String type = members.getOrDefault("contentType", usual).strip();
-        int most = ContentReader.MAX_CONTENT_TYPE_LENGTH;
+    private String contentType(String defaultType) {
+        String type = fields.getOrDefault("contentType", defaultType).strip();
+        int maxLength = ContentReader.MAX_CONTENT_TYPE_LENGTH;
         if (type.isEmpty()
-                || type.length() > most
+                || type.length() > maxLength
                 || type.chars().anyMatch(c -> c < ' ' || c > '~')) {
-            throw wrong("contentType", type, "1 to " + most + " printable ASCII characters");
+            throw invalid("contentType", type, "1 to " + maxLength + " printable ASCII characters");
         }
         return type;
     }
 
-    static String shown(String text) {
+    static String quote(String text) {
         return "'"
-                + (text.length() > SHOWN_LENGTH ? text.substring(0, SHOWN_LENGTH) + "…" : text)
+                + (text.length() > MAX_QUOTED_LENGTH
+                        ? text.substring(0, MAX_QUOTED_LENGTH) + "…"
+                        : text)
                 + "'";
     }
 
-    RequestRejectedException wrong(String name, String given, String rule) {
-        return wrong("has " + shown(given) + " as " + name + ", which must be " + rule);
+    RequestRejectedException invalid(String name, String actual, String rule) {
+        return invalid("has " + quote(actual) + " as " + name + ", which must be " + rule);
     }
 
-    RequestRejectedException wrong(String what) {
-        return RequestRejectedException.badRequest(place + " " + what);
+    RequestRejectedException invalid(String detail) {
+        return RequestRejectedException.badRequest(location + " " + detail);
     }
 }

@@ -33,34 +33,34 @@ import org.jspecify.annotations.Nullable;
 public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMeter meter) {
 
     /** Parses the consistency headers for a bucket, and confirms a session in the response. */
-    RequestHeaders headers(HttpExchange exchange, String bucket, RequestKind kind) {
-        StrongHeaders.rejectFence(exchange.headers());
-        RequestHeaders asked =
+    RequestHeaders parseOptions(HttpExchange exchange, String bucket, RequestKind kind) {
+        StrongKeyHeaders.rejectFencingToken(exchange.headers());
+        RequestHeaders options =
                 RequestHeaders.read(
                         exchange.headers(),
                         kind,
-                        cluster.agreed().bucket(bucket),
-                        cluster.claimants());
-        if (asked.isSession()) {
+                        cluster.metadata().bucket(bucket),
+                        cluster.eligibleOwnerCount());
+        if (options.isSession()) {
             exchange.header(RequestHeaders.SESSION, "1");
         }
-        return asked;
+        return options;
     }
 
     void get(
             Key key,
-            ContextTokens.@Nullable Seen seen,
-            RequestHeaders asked,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders options,
             long timeoutNanos,
             @Nullable RequestTrace trace,
             Consumer<ReadOutcome> listener) {
         store.get(
                 new GetRequest(
                         key,
-                        seen == null ? null : seen.context(),
-                        asked.n(),
-                        asked.count(),
-                        asked.kind(),
+                        context == null ? null : context.context(),
+                        options.n(),
+                        options.requiredReplicas(),
+                        options.kind(),
                         timeoutNanos,
                         trace),
                 listener);
@@ -69,8 +69,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     void put(
             Key key,
             KeyWrite action,
-            ContextTokens.@Nullable Seen seen,
-            RequestHeaders asked,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders options,
             long timeoutNanos,
             @Nullable RequestTrace trace,
             Consumer<WriteOutcome> listener) {
@@ -78,11 +78,11 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                 new PutRequest(
                         key,
                         action,
-                        seen == null ? null : seen.context(),
-                        seen == null ? null : seen.latestMillis(),
-                        asked.n(),
-                        asked.count(),
-                        asked.kind(),
+                        context == null ? null : context.context(),
+                        context == null ? null : context.latestMillis(),
+                        options.n(),
+                        options.requiredReplicas(),
+                        options.kind(),
                         timeoutNanos,
                         trace),
                 listener);
@@ -94,7 +94,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
      * @param isForced whether the map is exempt from the bucket's ttl and last-write-wins
      * @throws RequestRejectedException if it is invalid, or the bucket cannot hold maps
      */
-    KeyWrite update(
+    KeyWrite parseMapUpdate(
             Key key, byte[] json, @Nullable String requestId, int maxBytes, boolean isForced) {
         MapUpdate update = MapUpdateBody.parse(json, requestId, maxBytes);
         if (update.added().size() > MapUpdate.MAX_ENTRIES) {
@@ -103,7 +103,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                             key, new Change.TooManySiblings(MapUpdate.MAX_ENTRIES), true));
         }
         VersionGate.require(cluster, ClusterVersion.V0_3, "the update of a map");
-        BucketProperties bucket = cluster.agreed().bucket(key.bucket());
+        BucketProperties bucket = cluster.metadata().bucket(key.bucket());
         if (!isForced
                 && (bucket.ttlMillis() != 0
                         || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS)) {
@@ -123,34 +123,34 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     void read(
             Key key,
-            ContextTokens.@Nullable Seen seen,
-            RequestHeaders asked,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders options,
             long timeoutNanos,
             Consumer<KeyResult> listener) {
         get(
                 key,
-                seen,
-                asked,
+                context,
+                options,
                 timeoutNanos,
                 null,
-                outcome -> listener.accept(result(key, asked, outcome)));
+                outcome -> listener.accept(result(key, options, outcome)));
     }
 
     void write(
             Key key,
             KeyWrite action,
-            ContextTokens.@Nullable Seen seen,
-            RequestHeaders asked,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders options,
             long timeoutNanos,
             Consumer<KeyResult> listener) {
         put(
                 key,
                 action,
-                seen,
-                asked,
+                context,
+                options,
                 timeoutNanos,
                 null,
-                outcome -> listener.accept(result(key, action, asked, outcome)));
+                outcome -> listener.accept(result(key, action, options, outcome)));
     }
 
     /**
@@ -159,88 +159,91 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
      */
     void readAndDelete(
             Key key,
-            RequestHeaders reads,
-            RequestHeaders writes,
+            RequestHeaders readOptions,
+            RequestHeaders writeOptions,
             long timeoutNanos,
             Consumer<KeyResult> listener) {
         long deadline = System.nanoTime() + timeoutNanos;
         get(
                 key,
                 null,
-                reads,
+                readOptions,
                 timeoutNanos,
                 null,
                 outcome -> {
                     if (outcome instanceof ReadOutcome.Read read && !read.siblings().isAbsent()) {
-                        ContextTokens.Seen seen =
-                                new ContextTokens.Seen(
-                                        read.siblings().context(), read.latestMillis());
+                        ContextTokens.ClientContext context =
+                                new ContextTokens.ClientContext(
+                                        read.siblings().context(), read.latestWriteMillis());
                         write(
                                 key,
                                 KeyWrite.DELETE,
-                                seen,
-                                writes,
+                                context,
+                                writeOptions,
                                 Math.max(1, deadline - System.nanoTime()),
                                 listener);
                     } else {
-                        listener.accept(result(key, reads, outcome));
+                        listener.accept(result(key, readOptions, outcome));
                     }
                 });
     }
 
-    private KeyResult result(Key key, RequestHeaders asked, ReadOutcome outcome) {
+    private KeyResult result(Key key, RequestHeaders options, ReadOutcome outcome) {
         return switch (outcome) {
             case ReadOutcome.Read read -> result(key, read);
-            case Failure failure -> KeyResult.failed(key, problem(key, asked, failure, false));
+            case Failure failure -> KeyResult.failed(key, problem(key, options, failure, false));
         };
     }
 
     private KeyResult result(Key key, ReadOutcome.Read read) {
-        Siblings siblings = MapDocument.shown(read.siblings());
+        Siblings siblings = MapDocument.clientView(read.siblings());
         String context =
                 siblings.context().isEmpty()
                         ? null
-                        : ContextTokens.encode(key, siblings.context(), read.latestMillis());
+                        : ContextTokens.encode(key, siblings.context(), read.latestWriteMillis());
         if (siblings.isAbsent()) {
             Problem problem =
                     ReadResponseWriter.notFound(
-                            key, siblings, cluster.agreed().strong().areInUse());
+                            key, siblings, cluster.metadata().strong().isInUse());
             return new KeyResult(404, key, context, null, problem);
         }
         return new KeyResult(
                 siblings.values().size() == 1 ? 200 : 300, key, context, siblings, null);
     }
 
-    KeyResult result(Key key, KeyWrite action, RequestHeaders asked, WriteOutcome outcome) {
+    KeyResult result(Key key, KeyWrite action, RequestHeaders options, WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Written written ->
                     action instanceof KeyWrite.Store(Value value)
                             ? KeyResult.written(
                                             key,
                                             ContextTokens.encode(
-                                                    key, written.context(), written.latestMillis()))
+                                                    key,
+                                                    written.context(),
+                                                    written.latestWriteMillis()))
                                     .expiringAt(value.expiresAtMillis())
                             : KeyResult.written(key, null);
-            case WriteOutcome.Refused rejected ->
+            case WriteOutcome.Rejected rejected ->
                     KeyResult.failed(
                             key,
                             FailureMapper.problem(
                                     key, rejected.reason(), action instanceof KeyWrite.UpdateMap));
             case Failure failure -> {
-                meter.writeFailed(failure);
-                yield KeyResult.failed(key, problem(key, asked, failure, true));
+                meter.recordWriteFailure(failure);
+                yield KeyResult.failed(key, problem(key, options, failure, true));
             }
         };
     }
 
-    Problem problem(Key key, RequestHeaders asked, Failure failure, boolean isWrite) {
-        if (!asked.isSession()) {
+    Problem problem(Key key, RequestHeaders options, Failure failure, boolean isWrite) {
+        if (!options.isSession()) {
             Problem problem = FailureMapper.problem(failure, isWrite);
-            return failure instanceof Failure.QuorumNotMet missed && missed.required() > 1
-                    ? problem.advising("a lower " + (isWrite ? "W" : "R") + " may succeed")
+            return failure instanceof Failure.QuorumNotMet notMet && notMet.required() > 1
+                    ? problem.withAdvice("a lower " + (isWrite ? "W" : "R") + " may succeed")
                     : problem;
         }
-        int n = Math.min(cluster.agreed().bucket(key.bucket()).n(), cluster.claimants());
-        return FailureMapper.ofSession(failure, ReplicaCount.Word.QUORUM.of(n), isWrite);
+        int n = Math.min(cluster.metadata().bucket(key.bucket()).n(), cluster.eligibleOwnerCount());
+        return FailureMapper.sessionProblem(
+                failure, ReplicaCount.Symbolic.QUORUM.resolve(n), isWrite);
     }
 }

@@ -37,70 +37,72 @@ public final class KeyRoutes {
     /** A burst of touches can fill a key with siblings, which the context of a new read covers. */
     private static final int MAX_TOUCH_ATTEMPTS = 32;
 
-    private final KeyOperations keys;
+    private final KeyOperations keyOperations;
     private final ClusterView cluster;
     private final AdmissionControl admission;
     private final Watches watches;
-    private final ContentReader contents;
+    private final ContentReader contentReader;
 
     public KeyRoutes(
-            KeyOperations keys,
+            KeyOperations keyOperations,
             AdmissionControl admission,
             Watches watches,
-            ContentReader contents) {
+            ContentReader contentReader) {
         this.watches = watches;
-        this.keys = keys;
-        this.cluster = keys.cluster();
+        this.keyOperations = keyOperations;
+        this.cluster = keyOperations.cluster();
         this.admission = admission;
-        this.contents = contents;
+        this.contentReader = contentReader;
     }
 
     public void get(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
-        RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.READ);
-        ContextTokens.Seen seen = seen(key, asked);
-        Map<String, byte[]> parameters = target.parameters(READ_PARAMETERS);
+        RequestHeaders options =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.READ);
+        ContextTokens.ClientContext context = decodeContext(key, options);
+        Map<String, byte[]> parameters = target.parseAllowedParameters(READ_PARAMETERS);
         byte[] replica = parameters.get("replica");
         long waitNanos = Watches.waitNanos(parameters);
         if (waitNanos > 0 && replica != null) {
             throw RequestRejectedException.badRequest("wait cannot be combined with replica");
         }
         if (waitNanos > 0) {
-            watch(exchange, key, seen, asked, waitNanos);
+            watch(exchange, key, context, options, waitNanos);
             return;
         }
         if (replica != null) {
-            if (asked.isSession()) {
-                throw RequestHeaders.noSession("?replica=");
+            if (options.isSession()) {
+                throw RequestHeaders.sessionNotSupported("?replica=");
             }
             String name = new String(replica, StandardCharsets.UTF_8);
-            keys.store()
-                    .held(
+            keyOperations
+                    .store()
+                    .readReplica(
                             key,
                             member(name),
-                            asked.timeoutNanos(),
-                            outcome -> answerOnLoop(exchange, key, asked, outcome));
+                            options.timeoutNanos(),
+                            outcome -> respondOnLoop(exchange, key, options, outcome));
             return;
         }
-        admission.enter(
+        admission.admit(
                 exchange,
-                asked.timeoutNanos(),
+                options.timeoutNanos(),
                 null,
                 timeoutNanos ->
-                        keys.get(
+                        keyOperations.get(
                                 key,
-                                seen,
-                                asked,
+                                context,
+                                options,
                                 timeoutNanos,
-                                exchange.report().trace(key, asked.n(), false),
-                                outcome -> answerOnLoop(exchange, key, asked, outcome)));
+                                exchange.telemetry().startTrace(key, options.n(), false),
+                                outcome -> respondOnLoop(exchange, key, options, outcome)));
     }
 
     private void watch(
             HttpExchange exchange,
             Key key,
-            ContextTokens.@Nullable Seen seen,
-            RequestHeaders asked,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders options,
             long waitNanos) {
         watches.<ReadOutcome>watch(
                 exchange,
@@ -108,17 +110,17 @@ public final class KeyRoutes {
                 false,
                 waitNanos,
                 (timeoutNanos, listener) ->
-                        keys.get(key, seen, asked, timeoutNanos, null, listener),
+                        keyOperations.get(key, context, options, timeoutNanos, null, listener),
                 outcome ->
                         outcome instanceof ReadOutcome.Read read
-                                && ReadResponseWriter.isKnown(exchange, key, read.siblings()),
-                outcome -> answer(exchange, key, asked, outcome));
+                                && ReadResponseWriter.isUnchanged(exchange, key, read.siblings()),
+                outcome -> respond(exchange, key, options, outcome));
     }
 
-    private void answerOnLoop(
-            HttpExchange exchange, Key key, RequestHeaders asked, ReadOutcome outcome) {
+    private void respondOnLoop(
+            HttpExchange exchange, Key key, RequestHeaders options, ReadOutcome outcome) {
         long bytes = outcome instanceof ReadOutcome.Read read ? read.siblings().sizeBytes() : 0;
-        exchange.onLoop(bytes, () -> answer(exchange, key, asked, outcome));
+        exchange.runOnEventLoop(bytes, () -> respond(exchange, key, options, outcome));
     }
 
     private NodeId member(String name) {
@@ -131,27 +133,30 @@ public final class KeyRoutes {
                 Problem.notFound("there is no member '" + name + "' in this cluster"));
     }
 
-    private void answer(HttpExchange exchange, Key key, RequestHeaders asked, ReadOutcome outcome) {
-        if (exchange.isOver()) {
+    private void respond(
+            HttpExchange exchange, Key key, RequestHeaders options, ReadOutcome outcome) {
+        if (exchange.isDone()) {
             exchange.abandon();
             return;
         }
         switch (outcome) {
             case ReadOutcome.Read read ->
                     ReadResponseWriter.write(
-                            exchange, key, read, cluster.agreed().strong().areInUse());
-            case Failure failure -> exchange.problem(keys.problem(key, asked, failure, false));
+                            exchange, key, read, cluster.metadata().strong().isInUse());
+            case Failure failure ->
+                    exchange.sendProblem(keyOperations.problem(key, options, failure, false));
         }
     }
 
     public void put(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
-        target.parameters(Set.of());
-        RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
+        target.parseAllowedParameters(Set.of());
+        RequestHeaders options =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
-        ContextTokens.Seen seen = seen(key, asked);
+        ContextTokens.ClientContext context = decodeContext(key, options);
         Expiry expiry = Expiry.of(exchange.headers());
-        contents.read(
+        contentReader.read(
                 exchange,
                 (content, body) ->
                         write(
@@ -159,63 +164,72 @@ public final class KeyRoutes {
                                 key,
                                 new KeyWrite.Store(
                                         content.expiringAt(expiry.resolve(cluster, key.bucket()))),
-                                seen,
-                                asked,
+                                context,
+                                options,
                                 body));
     }
 
     /** Updates a map. */
     public void post(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
-        boolean isForced = RangeQuery.flag(target.parameters(Set.of("force")), "force");
-        RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
+        boolean isForced =
+                RangeQuery.parseBooleanParameter(
+                        target.parseAllowedParameters(Set.of("force")), "force");
+        RequestHeaders options =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
-        ContextTokens.Seen seen = seen(key, asked);
-        String requestId = StrongHeaders.requestId(exchange.headers());
-        BodyReader.hold(
+        ContextTokens.ClientContext context = decodeContext(key, options);
+        String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        BodyReader.readAndRetain(
                 exchange,
-                MapUpdateBody.maxBytes(contents.maxValueBytes()),
+                MapUpdateBody.maxBytes(contentReader.maxValueBytes()),
                 (json, body) ->
                         write(
                                 exchange,
                                 key,
-                                keys.update(
-                                        key, json, requestId, contents.maxValueBytes(), isForced),
-                                seen,
-                                asked,
+                                keyOperations.parseMapUpdate(
+                                        key,
+                                        json,
+                                        requestId,
+                                        contentReader.maxValueBytes(),
+                                        isForced),
+                                context,
+                                options,
                                 body));
     }
 
     /** Changes a value's expiry, by reading the value and writing it with the read's context. */
     public void touch(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
-        target.parameters(Set.of());
-        RequestHeaders reading = keys.headers(exchange, key.bucket(), RequestKind.READ);
-        RequestHeaders writing = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
+        target.parseAllowedParameters(Set.of());
+        RequestHeaders readOptions =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.READ);
+        RequestHeaders writeOptions =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
-        ContextTokens.Seen seen = seen(key, reading);
+        ContextTokens.ClientContext context = decodeContext(key, readOptions);
         long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
         LongConsumer start =
                 timeoutNanos ->
-                        attempt(
+                        attemptTouch(
                                 exchange,
                                 new Touch(
                                         key,
-                                        seen,
-                                        reading,
-                                        writing,
+                                        context,
+                                        readOptions,
+                                        writeOptions,
                                         expiresAt,
                                         System.nanoTime() + timeoutNanos),
                                 1);
-        Expiry.withoutBody(
-                exchange, () -> admission.enter(exchange, reading.timeoutNanos(), null, start));
+        Expiry.requireEmptyBodyThenRun(
+                exchange, () -> admission.admit(exchange, readOptions.timeoutNanos(), null, start));
     }
 
     private record Touch(
             Key key,
-            ContextTokens.@Nullable Seen seen,
-            RequestHeaders reading,
-            RequestHeaders writing,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders readOptions,
+            RequestHeaders writeOptions,
             long expiresAt,
             long deadlineNanos) {
         long remainingNanos() {
@@ -223,28 +237,29 @@ public final class KeyRoutes {
         }
     }
 
-    private void attempt(HttpExchange exchange, Touch touch, int attempts) {
-        keys.get(
+    private void attemptTouch(HttpExchange exchange, Touch touch, int attempts) {
+        keyOperations.get(
                 touch.key(),
-                touch.seen(),
-                touch.reading(),
+                touch.context(),
+                touch.readOptions(),
                 touch.remainingNanos(),
                 null,
                 outcome ->
-                        exchange.onLoop(() -> {
+                        exchange.runOnEventLoop(() -> {
                             if (outcome instanceof ReadOutcome.Read found
                                     && !found.siblings().isAbsent()) {
-                                rewrite(exchange, touch, found, attempts);
+                                rewriteWithNewExpiry(exchange, touch, found, attempts);
                             } else {
-                                answer(exchange, touch.key(), touch.reading(), outcome);
+                                respond(exchange, touch.key(), touch.readOptions(), outcome);
                             }
                         }));
     }
 
-    private void rewrite(HttpExchange exchange, Touch touch, ReadOutcome.Read found, int attempts) {
+    private void rewriteWithNewExpiry(
+            HttpExchange exchange, Touch touch, ReadOutcome.Read found, int attempts) {
         Key key = touch.key();
-        RequestHeaders asked = touch.writing();
-        if (found.siblings().hasEntries()) {
+        RequestHeaders options = touch.writeOptions();
+        if (found.siblings().hasMapEntries()) {
             throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.CONFLICT,
@@ -253,10 +268,10 @@ public final class KeyRoutes {
         // A read still returns equal siblings that do not expire.
         List<Value> values =
                 found.siblings().values().stream()
-                        .map(one ->
-                                one.value() instanceof Content content
+                        .map(sibling ->
+                                sibling.value() instanceof Content content
                                         ? content.expiringAt(touch.expiresAt())
-                                        : one.value())
+                                        : sibling.value())
                         .distinct()
                         .toList();
         if (values.size() > 1) {
@@ -268,98 +283,101 @@ public final class KeyRoutes {
                                     + "' has siblings: read, merge, and write with the context and the expiry"));
         }
         KeyWrite action = new KeyWrite.Store(values.getFirst());
-        keys.put(
+        keyOperations.put(
                 key,
                 action,
-                new ContextTokens.Seen(found.siblings().context(), found.latestMillis()),
-                asked,
+                new ContextTokens.ClientContext(
+                        found.siblings().context(), found.latestWriteMillis()),
+                options,
                 touch.remainingNanos(),
-                exchange.report().trace(key, asked.n(), false),
+                exchange.telemetry().startTrace(key, options.n(), false),
                 outcome ->
-                        exchange.onLoop(() -> {
-                            if (isFull(outcome)
+                        exchange.runOnEventLoop(() -> {
+                            if (exceedsSiblingLimit(outcome)
                                     && attempts < MAX_TOUCH_ATTEMPTS
-                                    && !exchange.isOver()) {
-                                attempt(exchange, touch, attempts + 1);
+                                    && !exchange.isDone()) {
+                                attemptTouch(exchange, touch, attempts + 1);
                             } else {
-                                answer(exchange, key, action, asked, outcome);
+                                respond(exchange, key, action, options, outcome);
                             }
                         }));
     }
 
-    private static boolean isFull(WriteOutcome outcome) {
-        return outcome instanceof WriteOutcome.Refused rejected
+    private static boolean exceedsSiblingLimit(WriteOutcome outcome) {
+        return outcome instanceof WriteOutcome.Rejected rejected
                 && (rejected.reason() instanceof Change.TooManySiblings
                         || rejected.reason() instanceof Change.SiblingsTooLarge);
     }
 
     public void delete(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
-        target.parameters(Set.of());
-        RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
+        target.parseAllowedParameters(Set.of());
+        RequestHeaders options =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
-        write(exchange, key, KeyWrite.DELETE, seen(key, asked), asked, null);
+        write(exchange, key, KeyWrite.DELETE, decodeContext(key, options), options, null);
     }
 
     private void write(
             HttpExchange exchange,
             Key key,
             KeyWrite action,
-            ContextTokens.@Nullable Seen seen,
-            RequestHeaders asked,
+            ContextTokens.@Nullable ClientContext context,
+            RequestHeaders options,
             @Nullable BodyReader body) {
-        admission.enter(
+        admission.admit(
                 exchange,
-                asked.timeoutNanos(),
+                options.timeoutNanos(),
                 body,
                 timeoutNanos ->
-                        keys.put(
+                        keyOperations.put(
                                 key,
                                 action,
-                                seen,
-                                asked,
+                                context,
+                                options,
                                 timeoutNanos,
-                                exchange.report().trace(key, asked.n(), false),
+                                exchange.telemetry().startTrace(key, options.n(), false),
                                 outcome -> {
                                     BodyReader.releaseIfAny(body);
-                                    exchange.onLoop(
-                                            () -> answer(exchange, key, action, asked, outcome));
+                                    exchange.runOnEventLoop(
+                                            () -> respond(exchange, key, action, options, outcome));
                                 }));
     }
 
-    private void answer(
+    private void respond(
             HttpExchange exchange,
             Key key,
             KeyWrite action,
-            RequestHeaders asked,
+            RequestHeaders options,
             WriteOutcome outcome) {
-        if (exchange.isOver()) {
+        if (exchange.isDone()) {
             exchange.abandon();
             return;
         }
-        KeyResult result = keys.result(key, action, asked, outcome);
+        KeyResult result = keyOperations.result(key, action, options, outcome);
         if (outcome instanceof WriteOutcome.Written written) {
             if (result.context() != null) {
                 exchange.header(RequestHeaders.CONTEXT, result.context());
             }
-            ReadResponseWriter.evidence(exchange, written.evidence());
+            ReadResponseWriter.addReceiptHeaders(exchange, written.receipt());
             if (action instanceof KeyWrite.Store(Value value)) {
-                Expiry.announce(exchange, value);
+                Expiry.addResponseHeader(exchange, value);
             }
             exchange.end(204);
         } else {
-            exchange.problem(Objects.requireNonNull(result.problem()));
+            exchange.sendProblem(Objects.requireNonNull(result.problem()));
         }
     }
 
-    private static ContextTokens.@Nullable Seen seen(Key key, RequestHeaders asked) {
-        return ContextTokens.seen(key, asked.context(), RequestHeaders.CONTEXT);
+    private static ContextTokens.@Nullable ClientContext decodeContext(
+            Key key, RequestHeaders options) {
+        return ContextTokens.decodeOptional(key, options.context(), RequestHeaders.CONTEXT);
     }
 
     private static void rejectConditions(HttpExchange exchange) {
-        boolean matches = exchange.headers().contains(HttpHeaders.IF_MATCH);
-        if (matches || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
-            String name = matches ? "If-Match" : "If-None-Match";
+        boolean hasIfMatch = exchange.headers().contains(HttpHeaders.IF_MATCH);
+        if (hasIfMatch || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
+            String name = hasIfMatch ? "If-Match" : "If-None-Match";
             throw RequestRejectedException.badRequest(
                     name
                             + " is '"

@@ -55,18 +55,18 @@ public final class ListRoute {
 
     public void list(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
-        RequestHeaders asked =
+        RequestHeaders options =
                 RequestHeaders.read(
                         exchange.headers(),
                         RequestKind.LISTING,
-                        cluster.agreed().bucket(bucket),
-                        cluster.claimants());
+                        cluster.metadata().bucket(bucket),
+                        cluster.eligibleOwnerCount());
         list(
                 exchange,
                 target,
                 bucket,
-                asked.count(),
-                asked.timeoutNanos(),
+                options.requiredReplicas(),
+                options.timeoutNanos(),
                 store::list,
                 store::range);
     }
@@ -75,7 +75,7 @@ public final class ListRoute {
      * Answers with a page of keys.
      *
      * @param r how many replicas must have their say, or null where that is not for the client
-     * @param keys tells which there are
+     * @param listKeys tells which there are
      */
     public void list(
             HttpExchange exchange,
@@ -83,16 +83,19 @@ public final class ListRoute {
             String bucket,
             @Nullable ReplicaCount r,
             long timeoutNanos,
-            BiConsumer<ListRequest, Consumer<ListOutcome>> keys,
-            BiConsumer<RangeRequest, Consumer<RangeOutcome>> ranges) {
-        Map<String, byte[]> parameters = target.parameters(PARAMETERS);
+            BiConsumer<ListRequest, Consumer<ListOutcome>> listKeys,
+            BiConsumer<RangeRequest, Consumer<RangeOutcome>> readRange) {
+        Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
         KeyRange range = RangeQuery.parse(bucket, parameters, cluster.ring().partitioner());
         if (range == null) {
-            ListRequest request = request(parameters, bucket, r, timeoutNanos);
-            nameCoordinator(exchange);
-            keys.accept(request, outcome -> exchange.onLoop(() -> answer(exchange, outcome)));
+            ListRequest request = parseListRequest(parameters, bucket, r, timeoutNanos);
+            addCoordinatorHeaders(exchange);
+            listKeys.accept(
+                    request, outcome -> exchange.runOnEventLoop(() -> respond(exchange, outcome)));
         } else {
-            int limit = limit(parameters.get("limit"), DEFAULT_RANGE_LIMIT, RangeRequest.MAX_LIMIT);
+            int limit =
+                    parseLimit(
+                            parameters.get("limit"), DEFAULT_RANGE_LIMIT, RangeRequest.MAX_LIMIT);
             RangeRequest request =
                     new RangeRequest(
                             range,
@@ -100,15 +103,18 @@ public final class ListRoute {
                             RangeRequest.MAX_BYTES,
                             r,
                             timeoutNanos);
-            admission.enter(
+            admission.admit(
                     exchange,
                     timeoutNanos,
                     null,
-                    left -> ranges.accept(request.within(left), page -> send(exchange, page)));
+                    remainingNanos ->
+                            readRange.accept(
+                                    request.withTimeout(remainingNanos),
+                                    page -> send(exchange, page)));
         }
     }
 
-    private void nameCoordinator(HttpExchange exchange) {
+    private void addCoordinatorHeaders(HttpExchange exchange) {
         exchange.header(ReadResponseWriter.COORDINATOR, cluster.self().value())
                 .header(ReadResponseWriter.EPOCH, cluster.ring().epoch().toString());
     }
@@ -116,39 +122,39 @@ public final class ListRoute {
     private void send(HttpExchange exchange, RangeOutcome outcome) {
         switch (outcome) {
             case RangeOutcome.Page page ->
-                    exchange.onLoop(
+                    exchange.runOnEventLoop(
                             page.entries().stream().mapToLong(RangeOutcome.Entry::sizeBytes).sum(),
                             () -> {
-                                if (exchange.isOver()) {
+                                if (exchange.isDone()) {
                                     exchange.abandon();
                                     return;
                                 }
-                                nameCoordinator(exchange);
+                                addCoordinatorHeaders(exchange);
                                 exchange.end(200, RANGE_TYPE, ObjectDocument.toJson(page));
                             });
-            case Failure failure -> exchange.onLoop(() -> answer(exchange, failure));
+            case Failure failure -> exchange.runOnEventLoop(() -> respond(exchange, failure));
         }
     }
 
     /** The page that the query parameters select. */
-    ListRequest request(
+    ListRequest parseListRequest(
             Map<String, byte[]> parameters,
             String bucket,
             @Nullable ReplicaCount r,
             long timeoutNanos) {
-        byte[] prefix = key(parameters, "prefix");
+        byte[] prefix = parseKeyParameter(parameters, "prefix");
         return new ListRequest(
                 bucket,
                 prefix == null ? NO_PREFIX : prefix,
-                key(parameters, "after"),
+                parseKeyParameter(parameters, "after"),
                 Math.min(
                         maxKeys,
-                        limit(parameters.get("limit"), DEFAULT_LIMIT, ListRequest.MAX_LIMIT)),
+                        parseLimit(parameters.get("limit"), DEFAULT_LIMIT, ListRequest.MAX_LIMIT)),
                 r,
                 timeoutNanos);
     }
 
-    static byte @Nullable [] key(Map<String, byte[]> parameters, String name) {
+    static byte @Nullable [] parseKeyParameter(Map<String, byte[]> parameters, String name) {
         byte[] text = parameters.get(name);
         if (text == null) {
             return null;
@@ -166,23 +172,23 @@ public final class ListRoute {
         return key;
     }
 
-    private static int limit(byte @Nullable [] text, int usual, int most) {
+    private static int parseLimit(byte @Nullable [] text, int defaultLimit, int maxLimit) {
         if (text == null) {
-            return usual;
+            return defaultLimit;
         }
-        String given = new String(text, StandardCharsets.UTF_8);
-        int limit = Numbers.positive(given);
-        if (limit < 1 || limit > most) {
+        String value = new String(text, StandardCharsets.UTF_8);
+        int limit = Numbers.parseNonNegative(value);
+        if (limit < 1 || limit > maxLimit) {
             throw RequestRejectedException.badRequest(
                     "query parameter limit is '"
-                            + given
+                            + value
                             + "', but must be a number from 1 to "
-                            + most);
+                            + maxLimit);
         }
         return limit;
     }
 
-    private static void answer(HttpExchange exchange, ListOutcome outcome) {
+    private static void respond(HttpExchange exchange, ListOutcome outcome) {
         switch (outcome) {
             case ListOutcome.Listed listed -> {
                 Map<String, Object> document = new LinkedHashMap<>();
@@ -191,9 +197,9 @@ public final class ListRoute {
                 if (next != null) {
                     document.put("next", PercentEncoding.encode(next));
                 }
-                exchange.json(200, document);
+                exchange.sendJson(200, document);
             }
-            case Failure failure -> exchange.problem(FailureMapper.problem(failure, false));
+            case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
         }
     }
 }

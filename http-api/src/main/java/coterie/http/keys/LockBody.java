@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.http.edge.Json;
 import coterie.http.edge.RequestRejectedException;
 import coterie.replication.strong.lock.LockName;
-import coterie.replication.strong.lock.LockRequest.Take;
+import coterie.replication.strong.lock.LockRequest.Acquire;
 import coterie.text.Quantities;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -27,13 +27,13 @@ final class LockBody {
      *
      * @throws RequestRejectedException naming what is wrong with it
      */
-    static Take take(LockName name, byte[] body) {
+    static Acquire parseAcquire(LockName name, byte[] body) {
         JsonNode document = document(body, List.of("owner", "ttl", "wait"));
-        return new Take(
+        return new Acquire(
                 name,
                 owner(document.get("owner")),
-                time("ttl", document, DEFAULT_TTL, Take.MIN_TTL, Take.MAX_TTL),
-                time("wait", document, NO_WAIT, Duration.ZERO, Take.MAX_WAIT));
+                parseDuration("ttl", document, DEFAULT_TTL, Acquire.MIN_TTL, Acquire.MAX_TTL),
+                parseDuration("wait", document, NO_WAIT, Duration.ZERO, Acquire.MAX_WAIT));
     }
 
     /**
@@ -41,82 +41,85 @@ final class LockBody {
      *
      * @throws RequestRejectedException where there is none
      */
-    static long token(byte[] body) {
+    static long parseToken(byte[] body) {
         JsonNode token = document(body, List.of("token")).get("token");
         if (token == null || !token.isIntegralNumber()) {
-            throw noToken(String.valueOf(token));
+            throw invalidToken(String.valueOf(token));
         }
-        return token(token.asText());
+        return parseToken(token.asText());
     }
 
     /** The token that a text is. */
-    static long token(String text) {
+    static long parseToken(String text) {
         // Of 18 digits each number is a long.
         if (!text.matches("[0-9]{1,18}") || Long.parseLong(text) == 0) {
-            throw noToken(text);
+            throw invalidToken(text);
         }
         return Long.parseLong(text);
     }
 
-    private static RequestRejectedException noToken(String given) {
+    private static RequestRejectedException invalidToken(String value) {
         return RequestRejectedException.badRequest(
                 "token is "
-                        + given
+                        + value
                         + ", but must be the positive number that was returned with the lock");
     }
 
-    private static JsonNode document(byte[] body, List<String> members) {
-        JsonNode document = Json.object(body);
-        for (Map.Entry<String, JsonNode> member : document.properties()) {
-            if (!members.contains(member.getKey())) {
+    private static JsonNode document(byte[] body, List<String> allowedFields) {
+        JsonNode document = Json.parseObject(body);
+        for (Map.Entry<String, JsonNode> field : document.properties()) {
+            if (!allowedFields.contains(field.getKey())) {
                 throw RequestRejectedException.badRequest(
-                        "the body has '" + member.getKey() + "', but may have only " + members);
+                        "the body has '"
+                                + field.getKey()
+                                + "', but may have only "
+                                + allowedFields);
             }
         }
         return document;
     }
 
-    private static String owner(@Nullable JsonNode given) {
-        String owner = given != null && given.isTextual() ? given.textValue() : "";
+    private static String owner(@Nullable JsonNode value) {
+        String owner = value != null && value.isTextual() ? value.textValue() : "";
         if (owner.isBlank()
-                || owner.length() > Take.MAX_OWNER_LENGTH
+                || owner.length() > Acquire.MAX_OWNER_LENGTH
                 || owner.chars().anyMatch(Character::isISOControl)
                 || !StandardCharsets.UTF_8.newEncoder().canEncode(owner)) {
             throw RequestRejectedException.badRequest(
                     "owner is "
-                            + given
+                            + value
                             + ", but must be a string of 1 to "
-                            + Take.MAX_OWNER_LENGTH
+                            + Acquire.MAX_OWNER_LENGTH
                             + " characters without control characters");
         }
         return owner;
     }
 
-    private static Duration time(
-            String name, JsonNode document, JsonNode absent, Duration least, Duration most) {
-        JsonNode given = Objects.requireNonNullElse(document.get(name), absent);
+    private static Duration parseDuration(
+            String name, JsonNode document, JsonNode defaultValue, Duration min, Duration max) {
+        JsonNode value = Objects.requireNonNullElse(document.get(name), defaultValue);
         Duration time = null;
         try {
-            time = given.isTextual() ? Quantities.time(given.textValue()) : null;
+            time = value.isTextual() ? Quantities.parseDuration(value.textValue()) : null;
         } catch (IllegalArgumentException e) {
             // What is no time is answered as one that is out of range.
         }
-        if (time == null || time.compareTo(least) < 0 || time.compareTo(most) > 0) {
+        if (time == null || time.compareTo(min) < 0 || time.compareTo(max) > 0) {
             throw RequestRejectedException.badRequest(
                     name
                             + " is "
-                            + given
+                            + value
                             + ", but must be a duration from \""
-                            + text(least)
+                            + formatDuration(min)
                             + "\" to \""
-                            + text(most)
+                            + formatDuration(max)
                             + "\"");
         }
         return time;
     }
 
     /** A time as bodies have it. */
-    static String text(Duration time) {
-        return time.isZero() ? "0s" : Quantities.timeText(time.toMillis());
+    static String formatDuration(Duration time) {
+        return time.isZero() ? "0s" : Quantities.formatDuration(time.toMillis());
     }
 }

@@ -33,7 +33,7 @@ public final class LockRoutes {
     private static final String PREFIX = "/v1/locks/";
 
     /** No request may take longer, however long it waits for the lock. */
-    private static final long MAX_NANOS =
+    private static final long MAX_REQUEST_NANOS =
             TimeUnit.MILLISECONDS.toNanos(HeaderValues.MAX_TIMEOUT_MS);
 
     private final LockLoop locks;
@@ -50,152 +50,160 @@ public final class LockRoutes {
     }
 
     public void show(HttpExchange exchange, RequestTarget target) {
-        LockName name = name(exchange, target, Grant.Role.READ);
-        target.parameters(Set.of());
-        ask(exchange, new LockRequest.Show(name), MAX_NANOS);
+        LockName name = parseNameAndAuthorize(exchange, target, Grant.Role.READ);
+        target.parseAllowedParameters(Set.of());
+        submit(exchange, new LockRequest.Inspect(name), MAX_REQUEST_NANOS);
     }
 
-    public void take(HttpExchange exchange, RequestTarget target) {
-        LockName name = name(exchange, target, Grant.Role.WRITE);
-        target.parameters(Set.of());
+    public void acquire(HttpExchange exchange, RequestTarget target) {
+        LockName name = parseNameAndAuthorize(exchange, target, Grant.Role.WRITE);
+        target.parseAllowedParameters(Set.of());
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    LockRequest.Take take = LockBody.take(name, body);
-                    ask(exchange, take, MAX_NANOS - take.maxWait().toNanos());
+                    LockRequest.Acquire request = LockBody.parseAcquire(name, body);
+                    submit(exchange, request, MAX_REQUEST_NANOS - request.maxWait().toNanos());
                 });
     }
 
     public void renew(HttpExchange exchange, RequestTarget target) {
-        LockName name = name(exchange, target, Grant.Role.WRITE);
-        target.parameters(Set.of());
+        LockName name = parseNameAndAuthorize(exchange, target, Grant.Role.WRITE);
+        target.parseAllowedParameters(Set.of());
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body ->
-                        ask(
+                        submit(
                                 exchange,
-                                new LockRequest.Renew(name, LockBody.token(body)),
-                                MAX_NANOS));
+                                new LockRequest.Renew(name, LockBody.parseToken(body)),
+                                MAX_REQUEST_NANOS));
     }
 
     public void release(HttpExchange exchange, RequestTarget target) {
-        LockName name = name(exchange, target, Grant.Role.WRITE);
-        byte[] token = target.parameters(Set.of("token")).getOrDefault("token", new byte[0]);
+        LockName name = parseNameAndAuthorize(exchange, target, Grant.Role.WRITE);
+        byte[] token =
+                target.parseAllowedParameters(Set.of("token")).getOrDefault("token", new byte[0]);
         String text = new String(token, StandardCharsets.UTF_8);
-        ask(exchange, new LockRequest.Release(name, LockBody.token(text)), MAX_NANOS);
+        submit(
+                exchange,
+                new LockRequest.Release(name, LockBody.parseToken(text)),
+                MAX_REQUEST_NANOS);
     }
 
-    private static LockName name(HttpExchange exchange, RequestTarget target, Grant.Role role) {
-        StrongHeaders.rejectOthers(exchange.headers());
+    private static LockName parseNameAndAuthorize(
+            HttpExchange exchange, RequestTarget target, Grant.Role role) {
+        StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
         String path = target.path();
         byte[] name =
                 PercentEncoding.decodeTarget(path, PREFIX.length(), path.length(), "the lock");
         try {
             LockName lock = new LockName(new String(name, StandardCharsets.UTF_8));
-            RequestFilter.require(exchange, role, LockName.scopeOf(lock.value()));
+            RequestFilter.requireRole(exchange, role, LockName.scopeOf(lock.value()));
             return lock;
         } catch (IllegalArgumentException e) {
             throw RequestRejectedException.badRequest(String.valueOf(e.getMessage()));
         }
     }
 
-    private void ask(HttpExchange exchange, LockRequest request, long maxNanos) {
+    private void submit(HttpExchange exchange, LockRequest request, long maxNanos) {
         long timeoutNanos = Math.min(HeaderValues.timeoutNanos(exchange.headers()), maxNanos);
-        AtomicBoolean hasGone = new AtomicBoolean();
-        exchange.request().response().closeHandler(_ -> hasGone.set(true));
-        admission.enter(
+        AtomicBoolean hasDisconnected = new AtomicBoolean();
+        exchange.request().response().closeHandler(_ -> hasDisconnected.set(true));
+        admission.admit(
                 exchange,
                 timeoutNanos,
                 null,
-                leftNanos ->
+                remainingNanos ->
                         locks.request(
                                 request,
-                                leftNanos,
-                                () -> !hasGone.get() && gate.isOpen(),
+                                remainingNanos,
+                                () -> !hasDisconnected.get() && gate.isOpen(),
                                 outcome ->
-                                        exchange.onLoop(() -> answer(exchange, request, outcome))));
+                                        exchange.runOnEventLoop(
+                                                () -> respond(exchange, request, outcome))));
     }
 
-    private void answer(HttpExchange exchange, LockRequest request, LockOutcome outcome) {
-        if (exchange.isOver()) {
-            giveBack(request, outcome);
+    private void respond(HttpExchange exchange, LockRequest request, LockOutcome outcome) {
+        if (exchange.isDone()) {
+            releaseIfAcquired(request, outcome);
             exchange.abandon();
             return;
         }
-        Problem loss =
-                request instanceof LockRequest.Take && !(outcome instanceof LockOutcome.Failed)
-                        ? exchange.lostAccess()
+        Problem denial =
+                request instanceof LockRequest.Acquire && !(outcome instanceof LockOutcome.Failed)
+                        ? exchange.recheckAccess()
                         : null;
-        if (loss != null) {
-            giveBack(request, outcome);
-            exchange.problem(loss);
+        if (denial != null) {
+            releaseIfAcquired(request, outcome);
+            exchange.sendProblem(denial);
             return;
         }
         String lock = "lock '" + request.name() + "'";
         switch (outcome) {
-            case LockOutcome.Held held -> {
+            case LockOutcome.Held lease -> {
                 Map<String, Object> document = new LinkedHashMap<>();
-                document.put("token", held.token());
-                document.put("ttl", LockBody.text(held.ttl()));
-                exchange.json(200, document);
+                document.put("token", lease.token());
+                document.put("ttl", LockBody.formatDuration(lease.ttl()));
+                exchange.sendJson(200, document);
             }
             case LockOutcome.Holder holder -> {
                 Map<String, Object> document = new LinkedHashMap<>();
                 document.put("owner", holder.owner());
                 document.put("token", holder.token());
-                document.put("ttl", LockBody.text(holder.ttl()));
-                exchange.json(200, document);
+                document.put("ttl", LockBody.formatDuration(holder.ttl()));
+                exchange.sendJson(200, document);
             }
-            case LockOutcome.Free _ -> exchange.problem(Problem.notFound(lock + " is free"));
+            case LockOutcome.Free _ -> exchange.sendProblem(Problem.notFound(lock + " is free"));
             case LockOutcome.Released _ -> exchange.end(204);
             case LockOutcome.Locked locked ->
-                    exchange.problem(
+                    exchange.sendProblem(
                             Problem.of(
                                             ProblemCode.LOCKED,
                                             lock + " is held by '" + locked.owner() + "'")
                                     .with("owner", locked.owner()));
             case LockOutcome.Lost _ ->
-                    exchange.problem(
+                    exchange.sendProblem(
                             Problem.of(
                                     ProblemCode.LOST,
                                     "the fencing token no longer holds "
                                             + lock
                                             + ", and the lock is free"));
             case LockOutcome.UnknownToken unknown ->
-                    exchange.problem(
+                    exchange.sendProblem(
                             unknownToken(
-                                    request.name().value(), unknown.token(), unknown.newest()));
+                                    request.name().value(),
+                                    unknown.token(),
+                                    unknown.newestToken()));
             case LockOutcome.Abandoned _ ->
-                    exchange.problem(
+                    exchange.sendProblem(
                             Problem.notReady(
                                     "the node is stopping and cannot wait for a lock; use another node"));
             case LockOutcome.Failed failed -> {
-                boolean isWrite = !(request instanceof LockRequest.Show);
+                boolean isWrite = !(request instanceof LockRequest.Inspect);
                 if (isWrite) {
-                    meter.writeFailed(failed.failure());
+                    meter.recordWriteFailure(failed.failure());
                 }
-                exchange.problem(FailureMapper.problem(failed.failure(), isWrite));
+                exchange.sendProblem(FailureMapper.problem(failed.failure(), isWrite));
             }
         }
     }
 
     /** Whoever asked for the lock has gone: it would be held for nobody until it runs out. */
-    private void giveBack(LockRequest request, LockOutcome outcome) {
-        if (request instanceof LockRequest.Take && outcome instanceof LockOutcome.Held held) {
-            LockRequest release = new LockRequest.Release(request.name(), held.token());
-            locks.request(release, MAX_NANOS, () -> true, _ -> {});
+    private void releaseIfAcquired(LockRequest request, LockOutcome outcome) {
+        if (request instanceof LockRequest.Acquire && outcome instanceof LockOutcome.Held lease) {
+            LockRequest release = new LockRequest.Release(request.name(), lease.token());
+            locks.request(release, MAX_REQUEST_NANOS, () -> true, _ -> {});
         }
     }
 
     /** Of a token that the lock has never given; its newest is 0 where nobody has taken it. */
     static Problem unknownToken(String name, long token, long newest) {
         String lock = "lock '" + name + "'";
-        String given =
+        String reason =
                 newest == 0
                         ? lock + " has never been acquired"
                         : "the newest token of " + lock + " is " + newest;
-        return Problem.badRequest("token is " + token + ", but " + given);
+        return Problem.badRequest("token is " + token + ", but " + reason);
     }
 }

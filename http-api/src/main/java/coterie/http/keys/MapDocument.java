@@ -24,28 +24,28 @@ public final class MapDocument {
      * The siblings that a client sees: any plain values, and one for all entries. It has the least
      * of their dots, which folding keeps.
      */
-    public static Siblings shown(Siblings siblings) {
-        if (!siblings.hasEntries()) {
+    public static Siblings clientView(Siblings siblings) {
+        if (!siblings.hasMapEntries()) {
             return siblings;
         }
-        List<Sibling> shown = new ArrayList<>();
-        Dot least = null;
+        List<Sibling> visible = new ArrayList<>();
+        Dot lowestDot = null;
         long latestMillis = Long.MIN_VALUE;
         for (Sibling sibling : siblings.values()) {
-            if (sibling.value().isEntry()) {
-                least = least == null ? sibling.dot() : least;
+            if (sibling.value().isMapEntry()) {
+                lowestDot = lowestDot == null ? sibling.dot() : lowestDot;
             } else if (!sibling.isTombstone()) {
-                shown.add(sibling);
+                visible.add(sibling);
                 continue;
             }
             latestMillis = Math.max(latestMillis, sibling.writtenAtMillis());
         }
-        shown.add(
+        visible.add(
                 new Sibling(
-                        Objects.requireNonNull(least),
+                        Objects.requireNonNull(lowestDot),
                         latestMillis,
                         new Content(CONTENT_TYPE, toJson(MapView.of(siblings)))));
-        return Siblings.of(siblings.context(), shown);
+        return Siblings.of(siblings.context(), visible);
     }
 
     private static byte[] toJson(MapView map) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Parses and validates the JSON of a map's update. */
 final class MapUpdateBody {
 
-    static final List<String> MEMBERS =
+    static final List<String> OPERATIONS =
             List.of("increment", "add", "remove", "assign", "enable", "disable", "clear");
 
     private final JsonParser parser;
@@ -53,14 +53,14 @@ final class MapUpdateBody {
         try (JsonParser parser = Json.FACTORY.createParser(json)) {
             MapUpdateBody body = new MapUpdateBody(parser, requestId == null ? "" : requestId);
             parser.nextToken();
-            body.readObject("the update", body::readMember);
+            body.readObject("the update", body::readOperation);
             if (parser.nextToken() != null) {
                 throw RequestRejectedException.badRequest(
                         "the update must be one JSON object, but more follows it");
             }
             if (body.added.isEmpty() && body.removed.isEmpty() && body.cleared.isEmpty()) {
                 throw RequestRejectedException.badRequest(
-                        "the update is empty, but must change something with one of " + MEMBERS);
+                        "the update is empty, but must change something with one of " + OPERATIONS);
             }
             return new MapUpdate(
                     List.copyOf(body.added),
@@ -72,65 +72,68 @@ final class MapUpdateBody {
         }
     }
 
-    private void readMember(String member) throws IOException {
-        String place = "'" + member + "'";
-        switch (member) {
+    private void readOperation(String operation) throws IOException {
+        String location = "'" + operation + "'";
+        switch (operation) {
             case "increment" ->
                     readFields(
-                            place,
+                            location,
                             field -> added.add(MapEntry.counter(field, requestId, amount(field))));
-            case "add" -> readFields(place, field -> readElements(field, added));
-            case "remove" -> readFields(place, field -> readElements(field, removed));
+            case "add" -> readFields(location, field -> readElements(field, added));
+            case "remove" -> readFields(location, field -> readElements(field, removed));
             case "assign" ->
-                    readFields(place, field -> added.add(MapEntry.register(field, compactValue())));
-            case "enable" -> readStrings(place, name -> added.add(MapEntry.flag(name(name))));
-            case "disable" -> readStrings(place, name -> removed.add(MapEntry.flag(name(name))));
-            case "clear" -> readStrings(place, name -> cleared.add(name(name)));
+                    readFields(
+                            location, field -> added.add(MapEntry.register(field, compactValue())));
+            case "enable" ->
+                    readStrings(location, name -> added.add(MapEntry.flag(validateName(name))));
+            case "disable" ->
+                    readStrings(location, name -> removed.add(MapEntry.flag(validateName(name))));
+            case "clear" -> readStrings(location, name -> cleared.add(validateName(name)));
             default ->
                     throw RequestRejectedException.badRequest(
                             "the update has "
-                                    + KeyEntry.shown(member)
+                                    + KeyEntry.quote(operation)
                                     + ", but may have only "
-                                    + MEMBERS);
+                                    + OPERATIONS);
         }
     }
 
-    private void readFields(String place, FieldReader reader) throws IOException {
-        readObject(place, field -> reader.read(name(field)));
+    private void readFields(String location, FieldReader reader) throws IOException {
+        readObject(location, field -> reader.read(validateName(field)));
     }
 
-    private void readObject(String place, FieldReader reader) throws IOException {
-        require(JsonToken.START_OBJECT, place, "a JSON object");
+    private void readObject(String location, FieldReader reader) throws IOException {
+        require(JsonToken.START_OBJECT, location, "a JSON object");
         Set<String> names = new HashSet<>();
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             if (!names.add(name)) {
                 throw RequestRejectedException.badRequest(
-                        place + " has " + KeyEntry.shown(name) + " twice");
+                        location + " has " + KeyEntry.quote(name) + " twice");
             }
             parser.nextToken();
             reader.read(name);
         }
     }
 
-    private void readElements(String field, Set<MapEntry> into) throws IOException {
+    private void readElements(String field, Set<MapEntry> target) throws IOException {
         readStrings(
-                "the set " + KeyEntry.shown(field),
+                "the set " + KeyEntry.quote(field),
                 element ->
-                        into.add(
+                        target.add(
                                 MapEntry.element(
                                         field,
-                                        checked(
+                                        validate(
                                                 "the element",
                                                 element,
                                                 0,
                                                 MapEntry.MAX_ELEMENT_BYTES))));
     }
 
-    private void readStrings(String place, Consumer<String> reader) throws IOException {
-        require(JsonToken.START_ARRAY, place, "an array of strings");
+    private void readStrings(String location, Consumer<String> reader) throws IOException {
+        require(JsonToken.START_ARRAY, location, "an array of strings");
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-            require(JsonToken.VALUE_STRING, "an element of " + place, "a string");
+            require(JsonToken.VALUE_STRING, "an element of " + location, "a string");
             reader.accept(parser.getText());
         }
     }
@@ -138,7 +141,7 @@ final class MapUpdateBody {
     private long amount(String field) throws IOException {
         if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT
                 || parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
-            throw wrong("the increment of " + KeyEntry.shown(field), "a signed 64-bit integer");
+            throw invalid("the increment of " + KeyEntry.quote(field), "a signed 64-bit integer");
         }
         return parser.getLongValue();
     }
@@ -163,37 +166,41 @@ final class MapUpdateBody {
         return bytes.toString(UTF_8);
     }
 
-    private static String name(String name) {
-        return checked("the field name", name, 1, MapEntry.MAX_FIELD_BYTES);
+    private static String validateName(String name) {
+        return validate("the field name", name, 1, MapEntry.MAX_FIELD_BYTES);
     }
 
-    private static String checked(String what, String text, int minBytes, int maxBytes) {
+    private static String validate(String subject, String text, int minBytes, int maxBytes) {
         byte[] bytes = text.getBytes(UTF_8);
         if (bytes.length < minBytes || bytes.length > maxBytes) {
             throw RequestRejectedException.badRequest(
                     "%s %s has %s bytes, but must have %s to %s"
                             .formatted(
-                                    what, KeyEntry.shown(text), bytes.length, minBytes, maxBytes));
+                                    subject,
+                                    KeyEntry.quote(text),
+                                    bytes.length,
+                                    minBytes,
+                                    maxBytes));
         }
         if (!new String(bytes, UTF_8).equals(text)) {
             throw RequestRejectedException.badRequest(
-                    what
+                    subject
                             + " "
-                            + KeyEntry.shown(new String(bytes, UTF_8))
+                            + KeyEntry.quote(new String(bytes, UTF_8))
                             + " has an unpaired surrogate");
         }
         return text;
     }
 
-    private void require(JsonToken token, String place, String rule) throws IOException {
+    private void require(JsonToken token, String location, String rule) throws IOException {
         if (parser.currentToken() != token) {
-            throw wrong(place, rule);
+            throw invalid(location, rule);
         }
     }
 
-    private RequestRejectedException wrong(String place, String rule) throws IOException {
-        String given = parser.currentToken() == null ? "empty" : KeyEntry.shown(parser.getText());
+    private RequestRejectedException invalid(String location, String rule) throws IOException {
+        String actual = parser.currentToken() == null ? "empty" : KeyEntry.quote(parser.getText());
         return RequestRejectedException.badRequest(
-                place + " is " + given + ", but must be " + rule);
+                location + " is " + actual + ", but must be " + rule);
     }
 }

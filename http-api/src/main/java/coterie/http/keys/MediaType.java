@@ -28,19 +28,20 @@ public record MediaType(String type, @Nullable Charset charset) {
 
     private static @Nullable Charset charset(String parameters) {
         for (String parameter : parameters.split(";", -1)) {
-            int equals = parameter.indexOf('=');
-            if (equals > 0 && parameter.substring(0, equals).strip().equalsIgnoreCase("charset")) {
-                String name = parameter.substring(equals + 1).strip();
+            int equalsIndex = parameter.indexOf('=');
+            if (equalsIndex > 0
+                    && parameter.substring(0, equalsIndex).strip().equalsIgnoreCase("charset")) {
+                String name = parameter.substring(equalsIndex + 1).strip();
                 if (name.length() > 1 && name.startsWith("\"") && name.endsWith("\"")) {
                     name = name.substring(1, name.length() - 1);
                 }
-                return known(name);
+                return encodableCharset(name);
             }
         }
         return StandardCharsets.UTF_8;
     }
 
-    private static @Nullable Charset known(String name) {
+    private static @Nullable Charset encodableCharset(String name) {
         try {
             Charset charset = Charset.forName(name);
             return charset.canEncode() ? charset : null;

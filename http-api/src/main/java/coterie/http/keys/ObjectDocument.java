@@ -51,7 +51,7 @@ public final class ObjectDocument {
                         256 * (1 + siblings.values().size())
                                 + (int) (siblings.sizeBytes() / 3 * 4));
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
-            begin(key, json);
+            startKeyObject(key, json);
             json.writeStringField("context", token);
             writeSiblings(siblings, false, json);
             json.writeEndObject();
@@ -65,7 +65,7 @@ public final class ObjectDocument {
     public static byte[] toJson(Key key, String version, Content content) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256 + content.sizeBytes());
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
-            begin(key, json);
+            startKeyObject(key, json);
             json.writeStringField("version", version);
             json.writeArrayFieldStart("siblings");
             json.writeStartObject();
@@ -87,7 +87,7 @@ public final class ObjectDocument {
             json.writeStartObject();
             json.writeArrayFieldStart("keys");
             for (Key key : keys) {
-                begin(key, json);
+                startKeyObject(key, json);
                 writeState(key, null, values.get(key), false, json);
                 json.writeEndObject();
             }
@@ -103,11 +103,11 @@ public final class ObjectDocument {
     static byte[] toJson(FeedOutcome.Event event) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
-            begin(event.key(), json);
+            startKeyObject(event.key(), json);
             if (event.isDeleted()) {
                 json.writeBooleanField("deleted", true);
             } else {
-                writeState(event.key(), event.ordinary(), event.strong(), true, json);
+                writeState(event.key(), event.ordinaryValue(), event.strongValue(), true, json);
             }
             json.writeEndObject();
         } catch (IOException e) {
@@ -118,14 +118,15 @@ public final class ObjectDocument {
 
     /** A page of a range read. */
     static byte[] toJson(RangeOutcome.Page page) {
-        long size = page.entries().stream().mapToLong(one -> 256 + one.sizeBytes() / 3 * 4).sum();
+        long size =
+                page.entries().stream().mapToLong(entry -> 256 + entry.sizeBytes() / 3 * 4).sum();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream((int) size);
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
             json.writeStartObject();
             json.writeArrayFieldStart("keys");
             for (RangeOutcome.Entry entry : page.entries()) {
-                begin(entry.key(), json);
-                writeState(entry.key(), entry.ordinary(), entry.strong(), false, json);
+                startKeyObject(entry.key(), json);
+                writeState(entry.key(), entry.ordinaryValue(), entry.strongValue(), false, json);
                 json.writeEndObject();
             }
             json.writeEndArray();
@@ -150,8 +151,8 @@ public final class ObjectDocument {
         if (read != null) {
             json.writeStringField(
                     "context",
-                    ContextTokens.encode(key, read.siblings().context(), read.latestMillis()));
-            writeSiblings(MapDocument.shown(read.siblings()), isOneLine, json);
+                    ContextTokens.encode(key, read.siblings().context(), read.latestWriteMillis()));
+            writeSiblings(MapDocument.clientView(read.siblings()), isOneLine, json);
         } else if (found != null) {
             json.writeStringField("version", found.version().toString());
             json.writeStringField("contentType", found.content().contentType());
@@ -161,11 +162,11 @@ public final class ObjectDocument {
 
     private static void writeExpiry(Value value, JsonGenerator json) throws IOException {
         if (value.hasExpiry()) {
-            json.writeStringField("expiresAt", Json.time(value.expiresAtMillis()));
+            json.writeStringField("expiresAt", Json.formatTime(value.expiresAtMillis()));
         }
     }
 
-    private static void begin(Key key, JsonGenerator json) throws IOException {
+    private static void startKeyObject(Key key, JsonGenerator json) throws IOException {
         json.writeStartObject();
         writeKey(key, json);
     }
@@ -176,8 +177,8 @@ public final class ObjectDocument {
     }
 
     /**
-     * @param isOneLine whether a JSON value that does not {@linkplain #fitsLine fit a line} is
-     *     written as Base64
+     * @param isOneLine whether a JSON value that does not {@linkplain #canEmbedInOneLine fit a
+     *     line} is written as Base64
      */
     static void writeSiblings(Siblings siblings, boolean isOneLine, JsonGenerator json)
             throws IOException {
@@ -189,7 +190,7 @@ public final class ObjectDocument {
     }
 
     /** Whether a JSON value has no line break, and no spaces around it that a reader would drop. */
-    public static boolean fitsLine(byte[] json) {
+    public static boolean canEmbedInOneLine(byte[] json) {
         for (byte b : json) {
             if (b == '\n' || b == '\r') {
                 return false;
@@ -210,7 +211,7 @@ public final class ObjectDocument {
             case Tombstone _ -> json.writeBooleanField("deleted", true);
             case Content content -> json.writeStringField("contentType", content.contentType());
         }
-        json.writeStringField("writtenAt", Json.time(sibling.writtenAtMillis()));
+        json.writeStringField("writtenAt", Json.formatTime(sibling.writtenAtMillis()));
         if (sibling.value() instanceof Content content) {
             writeValue(content, isOneLine, json);
         } else {
@@ -227,9 +228,9 @@ public final class ObjectDocument {
             throws IOException {
         writeExpiry(content, json);
         MediaType type = MediaType.of(content.contentType());
-        if (type.isJson() && (!isOneLine || fitsLine(content.bytes()))) {
+        if (type.isJson() && (!isOneLine || canEmbedInOneLine(content.bytes()))) {
             String text = decode(content.bytes(), StandardCharsets.UTF_8);
-            if (text != null && Json.isValue(text)) {
+            if (text != null && Json.isValidJson(text)) {
                 json.writeFieldName("json");
                 json.writeRawValue(text);
                 return;

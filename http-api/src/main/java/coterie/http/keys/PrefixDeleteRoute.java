@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * keys and deletes each of them. The client asks for the next page, so the node keeps no job state.
  */
 public record PrefixDeleteRoute(
-        KeyOperations keys,
-        StrongKeys strong,
-        ListRoute list,
+        KeyOperations keyOperations,
+        StrongKeys strongKeys,
+        ListRoute listRoute,
         AdmissionControl admission,
         ReadinessGate gate) {
 
@@ -51,44 +51,50 @@ public record PrefixDeleteRoute(
 
     public void deleteOrdinary(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
-        RequestHeaders.rejectThoseOfOneKey(exchange.headers(), "a delete of many keys");
-        RequestHeaders reads =
-                overlapping(keys.headers(exchange, bucket, RequestKind.READ), bucket);
-        RequestHeaders writes = keys.headers(exchange, bucket, RequestKind.WRITE);
+        RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a delete of many keys");
+        RequestHeaders readOptions =
+                withOverlappingReadQuorum(
+                        keyOperations.parseOptions(exchange, bucket, RequestKind.READ), bucket);
+        RequestHeaders writeOptions =
+                keyOperations.parseOptions(exchange, bucket, RequestKind.WRITE);
 
         deletePage(
                 exchange,
-                page(target, bucket, reads.count(), reads.timeoutNanos()),
-                keys.store()::list,
+                parseListRequest(
+                        target, bucket, readOptions.requiredReplicas(), readOptions.timeoutNanos()),
+                keyOperations.store()::list,
                 ApiOperation.DELETE,
-                (key, nanos, listener) -> keys.readAndDelete(key, reads, writes, nanos, listener));
+                (key, timeoutNanos, listener) ->
+                        keyOperations.readAndDelete(
+                                key, readOptions, writeOptions, timeoutNanos, listener));
     }
 
     /** At a low R, the listing and the reads would skip the keys that a stale replica lacks. */
-    private RequestHeaders overlapping(RequestHeaders asked, String bucket) {
-        if (asked.count() != null) {
-            return asked;
+    private RequestHeaders withOverlappingReadQuorum(RequestHeaders options, String bucket) {
+        if (options.requiredReplicas() != null) {
+            return options;
         }
-        BucketProperties properties = keys.cluster().agreed().bucket(bucket);
-        int members = keys.cluster().claimants();
-        int n = Objects.requireNonNullElse(asked.n(), Math.min(properties.n(), members));
+        BucketProperties properties = keyOperations.cluster().metadata().bucket(bucket);
+        int members = keyOperations.cluster().eligibleOwnerCount();
+        int n = Objects.requireNonNullElse(options.n(), Math.min(properties.n(), members));
         ReplicaCount r = properties.overlappingR(members);
-        if (r.of(n) > n) {
-            r = ReplicaCount.Word.ALL;
-        } else if (asked.isSession() && r.of(n) < ReplicaCount.Word.QUORUM.of(n)) {
-            r = ReplicaCount.Word.QUORUM;
+        if (r.resolve(n) > n) {
+            r = ReplicaCount.Symbolic.ALL;
+        } else if (options.isSession() && r.resolve(n) < ReplicaCount.Symbolic.QUORUM.resolve(n)) {
+            r = ReplicaCount.Symbolic.QUORUM;
         }
-        return new RequestHeaders(asked.n(), r, asked.kind(), null, asked.timeoutNanos());
+        return new RequestHeaders(options.n(), r, options.kind(), null, options.timeoutNanos());
     }
 
     public void deleteStrong(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
-        StrongHeaders.rejectOthers(exchange.headers());
-        RequestHeaders.rejectThoseOfOneKey(exchange.headers(), "a delete of many keys");
+        StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
+        RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a delete of many keys");
         deletePage(
                 exchange,
-                page(target, bucket, null, HeaderValues.timeoutNanos(exchange.headers())),
-                strong::listStrong,
+                parseListRequest(
+                        target, bucket, null, HeaderValues.timeoutNanos(exchange.headers())),
+                strongKeys::listStrong,
                 ApiOperation.STRONG_DELETE,
                 this::deleteStrongKey);
     }
@@ -96,7 +102,7 @@ public record PrefixDeleteRoute(
     /** Deletes the version that it reads, so that a concurrent write survives. */
     private void deleteStrongKey(Key key, long timeoutNanos, Consumer<KeyResult> listener) {
         long deadline = System.nanoTime() + timeoutNanos;
-        strong.strong(
+        strongKeys.execute(
                 new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
                 read -> {
                     if (read instanceof StrongOutcome.Found found) {
@@ -104,7 +110,7 @@ public record PrefixDeleteRoute(
                                 new StrongRequest.Change(
                                         new Condition.Unchanged(found.version()),
                                         Tombstone.TOMBSTONE);
-                        strong.strong(
+                        strongKeys.execute(
                                 new StrongRequest(
                                         key,
                                         delete,
@@ -120,7 +126,7 @@ public record PrefixDeleteRoute(
     private KeyResult result(Key key, StrongOutcome outcome, boolean isWrite) {
         if (outcome instanceof Failure failure) {
             if (isWrite) {
-                keys.meter().writeFailed(failure);
+                keyOperations.meter().recordWriteFailure(failure);
             }
             return KeyResult.failed(key, FailureMapper.problem(failure, isWrite));
         }
@@ -130,11 +136,11 @@ public record PrefixDeleteRoute(
                         key, Problem.notFound("the listed value of '" + key + "' is gone"));
     }
 
-    private ListRequest page(
+    private ListRequest parseListRequest(
             RequestTarget target, String bucket, @Nullable ReplicaCount r, long timeoutNanos) {
-        Map<String, byte[]> parameters = target.parameters(PARAMETERS);
-        ListRequest page = list.request(parameters, bucket, r, timeoutNanos);
-        if (!RangeQuery.flag(parameters, "all") && page.prefix().length == 0) {
+        Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
+        ListRequest page = listRoute.parseListRequest(parameters, bucket, r, timeoutNanos);
+        if (!RangeQuery.parseBooleanParameter(parameters, "all") && page.prefix().length == 0) {
             throw RequestRejectedException.badRequest(
                     "the prefix is empty: give a prefix, or all=true to delete every key of '"
                             + bucket
@@ -151,7 +157,7 @@ public record PrefixDeleteRoute(
             Deleter deleter) {
         Consumer<ListOutcome> listener =
                 outcome ->
-                        exchange.onLoop(() -> {
+                        exchange.runOnEventLoop(() -> {
                             switch (outcome) {
                                 case ListOutcome.Listed listed -> {
                                     PageDelete page =
@@ -167,12 +173,13 @@ public record PrefixDeleteRoute(
                                             .resume();
                                 }
                                 case Failure failure ->
-                                        exchange.problem(
+                                        exchange.sendProblem(
                                                 FailureMapper.problem(failure, false)
                                                         .with("outcome", "not-applied"));
                             }
                         });
-        exchange.report().begins(() -> exchange.onLoop(() -> listing.accept(request, listener)));
+        exchange.telemetry()
+                .auditStart(() -> exchange.runOnEventLoop(() -> listing.accept(request, listener)));
     }
 
     private record KeyDelete(Key key, ApiOperation operation, Deleter deleter)
@@ -184,7 +191,7 @@ public record PrefixDeleteRoute(
         }
 
         @Override
-        public KeyResult failed(Problem problem) {
+        public KeyResult failureResult(Problem problem) {
             return KeyResult.failed(key, problem);
         }
     }
@@ -201,9 +208,9 @@ public record PrefixDeleteRoute(
         private final ListOutcome.Listed listed;
         private final ApiOperation operation;
         private final Deleter deleter;
-        private final long sinceNanos = System.nanoTime();
-        private int started;
-        private int deleted;
+        private final long startNanos = System.nanoTime();
+        private int startedCount;
+        private int deletedCount;
         private @Nullable Problem failure;
 
         PageDelete(
@@ -221,16 +228,18 @@ public record PrefixDeleteRoute(
 
         @Override
         public boolean hasNext() {
-            return started < listed.keys().size()
+            return startedCount < listed.keys().size()
                     && failure == null
-                    && (started == 0
-                            || System.nanoTime() - sinceNanos < request.timeoutNanos() / 2);
+                    && (startedCount == 0
+                            || System.nanoTime() - startNanos < request.timeoutNanos() / 2);
         }
 
         @Override
         public KeyDelete next() {
             return new KeyDelete(
-                    Key.of(request.bucket(), listed.keys().get(started++)), operation, deleter);
+                    Key.of(request.bucket(), listed.keys().get(startedCount++)),
+                    operation,
+                    deleter);
         }
 
         @Override
@@ -242,7 +251,7 @@ public record PrefixDeleteRoute(
         public void accept(KeyResult result) {
             Problem problem = result.problem();
             if (problem == null) {
-                deleted++;
+                deletedCount++;
             } else if (failure == null && problem.code() != ProblemCode.NOT_FOUND) {
                 failure = problem;
             }
@@ -250,23 +259,23 @@ public record PrefixDeleteRoute(
 
         @Override
         public void end() {
-            if (exchange.isOver()) {
+            if (exchange.isDone()) {
                 exchange.abandon();
             } else if (failure != null) {
-                exchange.problem(
-                        failure.advising("part of the page may be deleted, so repeat the request")
+                exchange.sendProblem(
+                        failure.withAdvice("part of the page may be deleted, so repeat the request")
                                 .with("outcome", "unknown")
-                                .with("deleted", deleted));
+                                .with("deleted", deletedCount));
             } else {
-                Map<String, Object> document = new LinkedHashMap<>(Map.of("deleted", deleted));
+                Map<String, Object> document = new LinkedHashMap<>(Map.of("deleted", deletedCount));
                 byte[] next =
-                        started < listed.keys().size()
-                                ? listed.keys().get(started - 1)
+                        startedCount < listed.keys().size()
+                                ? listed.keys().get(startedCount - 1)
                                 : listed.next();
                 if (next != null) {
                     document.put("next", PercentEncoding.encode(next));
                 }
-                exchange.json(200, document);
+                exchange.sendJson(200, document);
             }
         }
     }

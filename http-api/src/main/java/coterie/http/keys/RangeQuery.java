@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Parses the query parameters of a range read, which is a listing with {@code values=true}. */
 final class RangeQuery {
 
-    private static final List<String> NEED_VALUES =
+    private static final List<String> RANGE_ONLY_PARAMETERS =
             List.of("from", "before", "partition", "reverse");
 
     private RangeQuery() {}
@@ -28,44 +28,45 @@ final class RangeQuery {
      */
     static @Nullable KeyRange parse(
             String bucket, Map<String, byte[]> parameters, Partitioner partitioner) {
-        if (!flag(parameters, "values")) {
-            for (String name : NEED_VALUES) {
+        if (!parseBooleanParameter(parameters, "values")) {
+            for (String name : RANGE_ONLY_PARAMETERS) {
                 if (parameters.containsKey(name)) {
-                    throw wrong(name + " requires values=true");
+                    throw invalidParameter(name + " requires values=true");
                 }
             }
             return null;
         }
         byte[] prefix =
-                Objects.requireNonNullElse(ListRoute.key(parameters, "prefix"), new byte[0]);
-        byte[] from = ListRoute.key(parameters, "from");
-        byte[] after = ListRoute.key(parameters, "after");
+                Objects.requireNonNullElse(
+                        ListRoute.parseKeyParameter(parameters, "prefix"), new byte[0]);
+        byte[] from = ListRoute.parseKeyParameter(parameters, "from");
+        byte[] after = ListRoute.parseKeyParameter(parameters, "after");
         if (from != null && after != null) {
-            throw wrong("from cannot be combined with after");
+            throw invalidParameter("from cannot be combined with after");
         }
         return new KeyRange(
                 bucket,
                 partition(bucket, prefix, parameters.get("partition"), partitioner),
                 prefix,
                 after == null ? from : KeyRange.successor(after),
-                ListRoute.key(parameters, "before"),
-                flag(parameters, "reverse"));
+                ListRoute.parseKeyParameter(parameters, "before"),
+                parseBooleanParameter(parameters, "reverse"));
     }
 
     private static PartitionId partition(
-            String bucket, byte[] prefix, byte @Nullable [] given, Partitioner partitioner) {
-        if (given == null) {
-            if (!Key.namesCollection(bucket, prefix)) {
-                throw wrong(
+            String bucket, byte[] prefix, byte @Nullable [] value, Partitioner partitioner) {
+        if (value == null) {
+            if (!Key.isWithinOneCollection(bucket, prefix)) {
+                throw invalidParameter(
                         "values requires a partition, or a collection: a prefix with a '/'"
                                 + " in a bucket whose name ends in '@'");
             }
             return partitioner.of(Key.of(bucket, prefix));
         }
-        String text = new String(given, UTF_8);
-        int number = Numbers.positive(text);
+        String text = new String(value, UTF_8);
+        int number = Numbers.parseNonNegative(text);
         if (number < 0 || number >= partitioner.partitions()) {
-            throw wrong(
+            throw invalidParameter(
                     "partition is '"
                             + text
                             + "', but must be a number from 0 to "
@@ -74,16 +75,16 @@ final class RangeQuery {
         return PartitionId.of(number);
     }
 
-    static boolean flag(Map<String, byte[]> parameters, String name) {
-        byte[] given = parameters.get(name);
-        String text = given == null ? "false" : new String(given, UTF_8);
+    static boolean parseBooleanParameter(Map<String, byte[]> parameters, String name) {
+        byte[] value = parameters.get(name);
+        String text = value == null ? "false" : new String(value, UTF_8);
         if (!text.equals("true") && !text.equals("false")) {
-            throw wrong(name + " is '" + text + "', but must be true or false");
+            throw invalidParameter(name + " is '" + text + "', but must be true or false");
         }
         return text.equals("true");
     }
 
-    private static RequestRejectedException wrong(String detail) {
+    private static RequestRejectedException invalidParameter(String detail) {
         return RequestRejectedException.badRequest("query parameter " + detail);
     }
 }

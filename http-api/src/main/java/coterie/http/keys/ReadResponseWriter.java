@@ -30,7 +30,7 @@ final class ReadResponseWriter {
             HttpHeaders.createOptimized(ObjectDocument.CONTENT_TYPE);
 
     /** The headers by which two requests for the same path may be answered with two values. */
-    private static final CharSequence SELECTORS =
+    private static final CharSequence VARY_HEADERS =
             HttpHeaders.createOptimized(
                     String.join(
                             ", ",
@@ -42,39 +42,40 @@ final class ReadResponseWriter {
                             RequestHeaders.CONSISTENCY,
                             RequestHeaders.SESSION));
 
-    private static final String SIBLINGS = "/v1/siblings/";
+    private static final String SIBLINGS_PATH = "/v1/siblings/";
 
     /** Browsers run nothing that has exactly one of these types. */
-    private static final Set<String> INERT =
+    private static final Set<String> NON_EXECUTABLE_TYPES =
             Set.of("application/json", "application/octet-stream", "text/plain");
 
     private ReadResponseWriter() {}
 
     static void write(
             HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
-        boolean isAlwaysDocument = isAlwaysDocument(exchange);
-        Siblings siblings = MapDocument.shown(read.siblings());
-        exchange.header(HttpHeaders.VARY, SELECTORS);
-        evidence(exchange, read.evidence());
-        String token = ContextTokens.encode(key, siblings.context(), read.latestMillis());
+        boolean isSiblingsRoute = isSiblingsRoute(exchange);
+        Siblings siblings = MapDocument.clientView(read.siblings());
+        exchange.header(HttpHeaders.VARY, VARY_HEADERS);
+        addReceiptHeaders(exchange, read.receipt());
+        String token = ContextTokens.encode(key, siblings.context(), read.latestWriteMillis());
         if (!siblings.context().isEmpty()) {
             exchange.header(RequestHeaders.CONTEXT, token);
         }
         if (siblings.isAbsent()) {
-            exchange.problem(notFound(key, siblings, hasStrongKeys).about(key));
+            exchange.sendProblem(notFound(key, siblings, hasStrongKeys).withKey(key));
             return;
         }
-        Content single = single(siblings);
-        boolean document = isDocument(exchange, single);
-        String tag = EntityTag.of(key, siblings, document);
-        exchange.tag(tag);
-        Expiry.announce(exchange, single);
-        int status = single != null || isAlwaysDocument ? 200 : 300;
-        if ((status == 200 || exchange.report().isWatch()) && conditionAnswered(exchange, tag)) {
+        Content singleValue = singleValue(siblings);
+        boolean asDocument = shouldSendDocument(exchange, singleValue);
+        String tag = EntityTag.of(key, siblings, asDocument);
+        exchange.entityTag(tag);
+        Expiry.addResponseHeader(exchange, singleValue);
+        int status = singleValue != null || isSiblingsRoute ? 200 : 300;
+        if ((status == 200 || exchange.telemetry().isWatch())
+                && respondToPreconditions(exchange, tag)) {
             return;
         }
-        if (single != null && !document) {
-            endSandboxed(exchange, single);
+        if (singleValue != null && !asDocument) {
+            endSandboxed(exchange, singleValue);
         } else {
             byte[] body = ObjectDocument.toJson(key, token, siblings);
             exchange.end(status, OBJECT_TYPE, body);
@@ -82,32 +83,37 @@ final class ReadResponseWriter {
     }
 
     /** For generated clients, which need one response type and treat 300 as an error. */
-    private static boolean isAlwaysDocument(HttpExchange exchange) {
-        return RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS);
+    private static boolean isSiblingsRoute(HttpExchange exchange) {
+        return RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS_PATH);
     }
 
-    private static @Nullable Content single(Siblings siblings) {
+    private static @Nullable Content singleValue(Siblings siblings) {
         return siblings.values().size() == 1
                         && siblings.values().getFirst().value() instanceof Content content
                 ? content
                 : null;
     }
 
-    private static boolean isDocument(HttpExchange exchange, @Nullable Content single) {
-        return single == null
-                || isAlwaysDocument(exchange)
-                || AcceptHeader.objectDocument(
-                        HeaderValues.listed(exchange, HttpHeaders.ACCEPT), single.contentType());
+    private static boolean shouldSendDocument(
+            HttpExchange exchange, @Nullable Content singleValue) {
+        return singleValue == null
+                || isSiblingsRoute(exchange)
+                || AcceptHeader.prefersObjectDocument(
+                        HeaderValues.joinedValues(exchange, HttpHeaders.ACCEPT),
+                        singleValue.contentType());
     }
 
     /** Whether a watcher has these siblings. One without an entity tag has none. */
-    static boolean isKnown(HttpExchange exchange, Key key, Siblings stored) {
-        Siblings siblings = MapDocument.shown(stored);
+    static boolean isUnchanged(HttpExchange exchange, Key key, Siblings stored) {
+        Siblings siblings = MapDocument.clientView(stored);
         return siblings.isAbsent()
                 ? !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)
-                : HeaderValues.isKnown(
+                : HeaderValues.matchesIfNoneMatch(
                         exchange,
-                        EntityTag.of(key, siblings, isDocument(exchange, single(siblings))));
+                        EntityTag.of(
+                                key,
+                                siblings,
+                                shouldSendDocument(exchange, singleValue(siblings))));
     }
 
     static Problem notFound(Key key, Siblings siblings, boolean hasStrongKeys) {
@@ -116,7 +122,7 @@ final class ReadResponseWriter {
         }
         Problem absent = Problem.notFound("there is no value under '" + key + "'");
         return hasStrongKeys
-                ? absent.advising(
+                ? absent.withAdvice(
                         "if it is a strong key, read it under /v1/strong or with --strong")
                 : absent;
     }
@@ -125,13 +131,13 @@ final class ReadResponseWriter {
      * Conditions hold back an answer that would be 200; others pass, siblings' 300 among them (RFC
      * 9110, §13.2.1).
      */
-    private static boolean conditionAnswered(HttpExchange exchange, String tag) {
-        Problem failed = failedCondition(exchange, tag);
+    private static boolean respondToPreconditions(HttpExchange exchange, String tag) {
+        Problem failed = checkIfMatch(exchange, tag);
         if (failed != null) {
-            exchange.problem(failed);
+            exchange.sendProblem(failed);
             return true;
         }
-        if (HeaderValues.isKnown(exchange, tag)) {
+        if (HeaderValues.matchesIfNoneMatch(exchange, tag)) {
             exchange.end(304);
             return true;
         }
@@ -139,9 +145,9 @@ final class ReadResponseWriter {
     }
 
     /** What is wrong where {@code If-Match} does not list the tag, or null. */
-    static @Nullable Problem failedCondition(HttpExchange exchange, String tag) {
-        String ifMatch = HeaderValues.listed(exchange, HttpHeaders.IF_MATCH);
-        return ifMatch == null || HeaderValues.listsTag(ifMatch, tag)
+    static @Nullable Problem checkIfMatch(HttpExchange exchange, String tag) {
+        String ifMatch = HeaderValues.joinedValues(exchange, HttpHeaders.IF_MATCH);
+        return ifMatch == null || HeaderValues.matchesEntityTag(ifMatch, tag)
                 ? null
                 : Problem.of(
                         ProblemCode.PRECONDITION_FAILED,
@@ -149,12 +155,12 @@ final class ReadResponseWriter {
     }
 
     /** Says in the headers on what the answer rests. */
-    static void evidence(HttpExchange exchange, QuorumReceipt evidence) {
-        List<Target> replicas = evidence.replicas();
+    static void addReceiptHeaders(HttpExchange exchange, QuorumReceipt receipt) {
+        List<Target> replicas = receipt.replicas();
         exchange.header(REPLICAS, joined(replicas))
-                .header(QUORUM_MET, replicas.size() + "/" + evidence.required())
-                .header(COORDINATOR, evidence.coordinator().value())
-                .header(EPOCH, evidence.epoch().toString());
+                .header(QUORUM_MET, replicas.size() + "/" + receipt.required())
+                .header(COORDINATOR, receipt.coordinator().value())
+                .header(EPOCH, receipt.epoch().toString());
     }
 
     private static String joined(List<Target> nodes) {
@@ -173,8 +179,8 @@ final class ReadResponseWriter {
      * scripts could take the console's token.
      */
     static void endSandboxed(HttpExchange exchange, Content value) {
-        if (!INERT.contains(value.contentType())) {
-            exchange.header(BrowserGuard.POLICY, "sandbox");
+        if (!NON_EXECUTABLE_TYPES.contains(value.contentType())) {
+            exchange.header(BrowserGuard.CONTENT_SECURITY_POLICY, "sandbox");
         }
         exchange.end(200, value.contentType(), value.bytes());
     }

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * The consistency options and timeout in a request's headers.
  *
  * @param n the requested N, or null for the bucket's
- * @param count the R of a read or the W of a write, or null for the bucket's
+ * @param requiredReplicas the R of a read or the W of a write, or null for the bucket's
  * @param kind the requested kind of quorum, or null for the bucket's
  * @param context the opaque context, or null
  * @param timeoutNanos the time after which the request fails
  */
 public record RequestHeaders(
         @Nullable Integer n,
-        @Nullable ReplicaCount count,
+        @Nullable ReplicaCount requiredReplicas,
         Quorum.@Nullable Kind kind,
         @Nullable String context,
         long timeoutNanos) {
@@ -48,40 +48,41 @@ public record RequestHeaders(
      */
     static RequestHeaders read(
             MultiMap headers, RequestKind kind, BucketProperties properties, int members) {
-        String nText = HeaderValues.only(headers, N);
-        Integer n = nText == null ? null : HeaderValues.number(N, nText, "1 to " + most(members));
-        ReplicaCount count =
+        String nText = HeaderValues.singleValue(headers, N);
+        Integer n = nText == null ? null : HeaderValues.parseInt(N, nText, "1 to " + maxN(members));
+        ReplicaCount requiredReplicas =
                 switch (kind) {
-                    case READ, LISTING -> count(R, HeaderValues.only(headers, R));
-                    case WRITE -> count(W, HeaderValues.only(headers, W));
+                    case READ, LISTING ->
+                            parseReplicaCount(R, HeaderValues.singleValue(headers, R));
+                    case WRITE -> parseReplicaCount(W, HeaderValues.singleValue(headers, W));
                 };
-        if (n != null || count != null) {
-            checkQuorum(headers, n, count, kind, properties, members);
+        if (n != null || requiredReplicas != null) {
+            checkQuorum(headers, n, requiredReplicas, kind, properties, members);
         }
-        boolean isSession = asksForSession(headers);
-        RequestHeaders asked =
+        boolean isSession = requestsSession(headers);
+        RequestHeaders options =
                 new RequestHeaders(
                         n,
-                        count,
-                        kind(HeaderValues.only(headers, QUORUM)),
-                        HeaderValues.only(headers, CONTEXT),
+                        requiredReplicas,
+                        parseQuorumKind(HeaderValues.singleValue(headers, QUORUM)),
+                        HeaderValues.singleValue(headers, CONTEXT),
                         HeaderValues.timeoutNanos(headers));
-        return isSession ? asked.inSession(kind, properties, members) : asked;
+        return isSession ? options.withSessionQuorum(kind, properties, members) : options;
     }
 
-    private static int most(int members) {
-        return Math.min(members, StoredRecord.MAX_COPIES);
+    private static int maxN(int members) {
+        return Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
     }
 
     /** Any {@code Coterie-Session} asks for a session, too: no token is needed, so none is read. */
-    private static boolean asksForSession(MultiMap headers) {
-        String consistency = HeaderValues.only(headers, CONSISTENCY);
+    private static boolean requestsSession(MultiMap headers) {
+        String consistency = HeaderValues.singleValue(headers, CONSISTENCY);
         return switch (consistency) {
             case null -> headers.contains(SESSION);
             case "session" -> true;
             case "eventual" -> {
                 if (headers.contains(SESSION)) {
-                    throw HeaderValues.oneOf(
+                    throw HeaderValues.invalidValue(
                             CONSISTENCY,
                             consistency,
                             "session or omitted when used with " + SESSION);
@@ -92,32 +93,36 @@ public record RequestHeaders(
                     throw RequestRejectedException.badRequest(
                             CONSISTENCY
                                     + " is 'linearizable', but only strong keys, under /v1/strong, are linearizable");
-            default -> throw HeaderValues.oneOf(CONSISTENCY, consistency, "eventual or session");
+            default ->
+                    throw HeaderValues.invalidValue(
+                            CONSISTENCY, consistency, "eventual or session");
         };
     }
 
     /** The same in a session, which nothing may weaken. */
-    private RequestHeaders inSession(
+    private RequestHeaders withSessionQuorum(
             RequestKind request, BucketProperties properties, int members) {
         if (request == RequestKind.LISTING) {
-            throw noSession("a listing");
+            throw sessionNotSupported("a listing");
         }
-        int replicas = Math.min(properties.n(), most(members));
-        int majority = ReplicaCount.Word.QUORUM.of(replicas);
-        int asked = count == null ? majority : count.of(replicas);
+        int replicas = Math.min(properties.n(), maxN(members));
+        int majority = ReplicaCount.Symbolic.QUORUM.resolve(replicas);
+        int requestedCount =
+                requiredReplicas == null ? majority : requiredReplicas.resolve(replicas);
         boolean isWrite = request == RequestKind.WRITE;
-        String offender;
+        String violation;
         if (n != null) {
-            offender = N + " is " + n;
+            violation = N + " is " + n;
         } else if (kind == Quorum.Kind.SLOPPY) {
-            offender = QUORUM + " is 'sloppy'";
-        } else if (asked < majority) {
-            offender = (isWrite ? W : R) + " is " + asked;
+            violation = QUORUM + " is 'sloppy'";
+        } else if (requestedCount < majority) {
+            violation = (isWrite ? W : R) + " is " + requestedCount;
         } else {
-            return new RequestHeaders(null, count, Quorum.Kind.SESSION, context, timeoutNanos);
+            return new RequestHeaders(
+                    null, requiredReplicas, Quorum.Kind.SESSION, context, timeoutNanos);
         }
         String detail =
-                offender
+                violation
                         + ", but a session needs at least "
                         + majority
                         + " of the bucket's "
@@ -127,12 +132,12 @@ public record RequestHeaders(
                 Problem.invalidQuorum(
                         detail,
                         n == null ? replicas : n,
-                        isWrite ? majority : asked,
-                        isWrite ? asked : majority,
+                        isWrite ? majority : requestedCount,
+                        isWrite ? requestedCount : majority,
                         members));
     }
 
-    static RequestRejectedException noSession(String request) {
+    static RequestRejectedException sessionNotSupported(String request) {
         return RequestRejectedException.badRequest(
                 CONSISTENCY
                         + ": session applies to a read or a write of one key, not to "
@@ -143,24 +148,25 @@ public record RequestHeaders(
         return kind == Quorum.Kind.SESSION;
     }
 
-    private static Quorum.@Nullable Kind kind(@Nullable String text) {
+    private static Quorum.@Nullable Kind parseQuorumKind(@Nullable String text) {
         return switch (text) {
             case null -> null;
             case "strict" -> Quorum.Kind.STRICT;
             case "sloppy" -> Quorum.Kind.SLOPPY;
-            default -> throw HeaderValues.oneOf(QUORUM, text, "strict or sloppy");
+            default -> throw HeaderValues.invalidValue(QUORUM, text, "strict or sloppy");
         };
     }
 
-    private static @Nullable ReplicaCount count(CharSequence header, @Nullable String text) {
+    private static @Nullable ReplicaCount parseReplicaCount(
+            CharSequence header, @Nullable String text) {
         return switch (text) {
             case null -> null;
-            case "one" -> ReplicaCount.Word.ONE;
-            case "quorum" -> ReplicaCount.Word.QUORUM;
-            case "all" -> ReplicaCount.Word.ALL;
+            case "one" -> ReplicaCount.Symbolic.ONE;
+            case "quorum" -> ReplicaCount.Symbolic.QUORUM;
+            case "all" -> ReplicaCount.Symbolic.ALL;
             default ->
                     new ReplicaCount.Exactly(
-                            HeaderValues.number(
+                            HeaderValues.parseInt(
                                     header, text, "a number from 1 to N, one, quorum or all"));
         };
     }
@@ -168,50 +174,54 @@ public record RequestHeaders(
     private static void checkQuorum(
             MultiMap headers,
             @Nullable Integer n,
-            @Nullable ReplicaCount count,
+            @Nullable ReplicaCount requiredReplicas,
             RequestKind kind,
             BucketProperties properties,
             int members) {
-        int most = most(members);
-        int replicas = n != null ? n : Math.min(properties.n(), most);
-        boolean nFits = replicas >= 1 && replicas <= most;
-        int asked = count == null ? 1 : count.of(replicas);
+        int maxN = maxN(members);
+        int replicas = n != null ? n : Math.min(properties.n(), maxN);
+        boolean isNValid = replicas >= 1 && replicas <= maxN;
+        int requestedCount = requiredReplicas == null ? 1 : requiredReplicas.resolve(replicas);
         boolean isCapped = kind == RequestKind.LISTING;
-        if (nFits && asked >= 1 && (asked <= replicas || isCapped)) {
+        if (isNValid && requestedCount >= 1 && (requestedCount <= replicas || isCapped)) {
             return;
         }
-        Object sentN = n == null ? replicas : sent(headers.get(N));
+        Object sentN = n == null ? replicas : parseUnbounded(headers.get(N));
         CharSequence header = kind == RequestKind.WRITE ? W : R;
-        Object sentCount = count instanceof ReplicaCount.Exactly ? sent(headers.get(header)) : null;
+        Object sentCount =
+                requiredReplicas instanceof ReplicaCount.Exactly
+                        ? parseUnbounded(headers.get(header))
+                        : null;
         String detail =
-                nFits
+                isNValid
                         ? header
                                 + " is "
-                                + (sentCount == null ? asked : sentCount)
+                                + (sentCount == null ? requestedCount : sentCount)
                                 + ", but must be from 1 to N, which is "
                                 + replicas
                         : N
                                 + " is "
                                 + sentN
                                 + ", but must be from 1 to "
-                                + most
+                                + maxN
                                 + " (the number of members is "
                                 + members
                                 + ")";
         // Of an N that is out of range a word would make a number that means nothing.
-        int within = Math.clamp(replicas, 1, most);
-        Object r = properties.r().of(within);
-        Object w = properties.w().of(within);
-        if (count != null) {
-            Object given = sentCount == null ? count.of(within) : sentCount;
-            r = kind == RequestKind.WRITE ? r : given;
-            w = kind == RequestKind.WRITE ? given : w;
+        int clampedN = Math.clamp(replicas, 1, maxN);
+        Object r = properties.r().resolve(clampedN);
+        Object w = properties.w().resolve(clampedN);
+        if (requiredReplicas != null) {
+            Object reportedCount =
+                    sentCount == null ? requiredReplicas.resolve(clampedN) : sentCount;
+            r = kind == RequestKind.WRITE ? r : reportedCount;
+            w = kind == RequestKind.WRITE ? reportedCount : w;
         }
         throw new RequestRejectedException(Problem.invalidQuorum(detail, sentN, r, w, members));
     }
 
     /** The number as it was sent, with however many digits. */
-    private static BigInteger sent(String text) {
+    private static BigInteger parseUnbounded(String text) {
         return new BigInteger(text);
     }
 
@@ -219,14 +229,14 @@ public record RequestHeaders(
      * @param request names a request for many keys
      * @throws RequestRejectedException if a header is present that only one key can have
      */
-    static void rejectThoseOfOneKey(MultiMap headers, String request) {
+    static void rejectSingleKeyHeaders(MultiMap headers, String request) {
         for (CharSequence name :
                 List.of(
                         CONTEXT,
                         "If-Match",
                         "If-None-Match",
-                        StrongHeaders.REQUEST_ID,
-                        StrongHeaders.FENCE)) {
+                        StrongKeyHeaders.REQUEST_ID,
+                        StrongKeyHeaders.FENCING_TOKEN)) {
             if (headers.contains(name)) {
                 throw RequestRejectedException.badRequest(
                         name + " applies to one key, not to " + request);

@@ -37,7 +37,7 @@ public record TransactionRoutes(
         StrongKeys keys,
         ClusterView cluster,
         RequestMeter meter,
-        StrongAdmission admission,
+        StrongKeyAdmission admission,
         int maxValueBytes) {
 
     private static final String PREFIX = "/v1/transactions/";
@@ -45,37 +45,38 @@ public record TransactionRoutes(
     public void transact(HttpExchange exchange, RequestTarget target) {
         String id = id(target.path());
         long timeoutNanos = timeoutNanos(exchange, target);
-        FencingToken fence = StrongHeaders.fence(exchange.headers());
-        BodyReader.hold(
+        FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
+        BodyReader.readAndRetain(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
                 (bytes, body) -> {
                     TransactionRequest request =
                             new TransactionRequest(
                                     id,
-                                    KeysBody.parts(
+                                    MultiKeyBody.parseTransactionParts(
                                             bytes,
                                             maxValueBytes,
                                             (expiry, bucket) -> expiry.resolve(cluster, bucket)),
-                                    fence,
+                                    fencingToken,
                                     timeoutNanos);
                     // A key that is only checked is held, too, which keeps its writers waiting.
                     request.parts()
                             .forEach(part ->
-                                    RequestFilter.require(
+                                    RequestFilter.requireRole(
                                             exchange, Grant.Role.WRITE, part.key().bucket()));
-                    Consumer<TransactionOutcome> ended =
+                    Consumer<TransactionOutcome> onOutcome =
                             outcome -> {
                                 body.release();
-                                exchange.onLoop(() -> answer(exchange, request, outcome));
+                                exchange.runOnEventLoop(() -> respond(exchange, request, outcome));
                             };
-                    admission.enter(
+                    admission.admit(
                             exchange,
                             timeoutNanos,
                             body,
-                            fence,
-                            ended::accept,
-                            left -> keys.transact(request.within(left), ended));
+                            fencingToken,
+                            onOutcome::accept,
+                            remainingNanos ->
+                                    keys.transact(request.withTimeout(remainingNanos), onOutcome));
                 });
     }
 
@@ -85,7 +86,7 @@ public record TransactionRoutes(
                         PercentEncoding.decodeTarget(
                                 path, PREFIX.length(), path.length(), "the id"),
                         UTF_8);
-        if (!Key.isName(id)) {
+        if (!Key.isValidName(id)) {
             throw RequestRejectedException.badRequest(
                     "the id is '"
                             + id
@@ -97,30 +98,34 @@ public record TransactionRoutes(
     }
 
     private static long timeoutNanos(HttpExchange exchange, RequestTarget target) {
-        target.parameters(Set.of());
-        StrongHeaders.rejectThoseOfOneKey(exchange.headers());
+        target.parseAllowedParameters(Set.of());
+        StrongKeyHeaders.rejectSingleKeyHeaders(exchange.headers());
         return HeaderValues.timeoutNanos(exchange.headers());
     }
 
-    private void answer(
+    private void respond(
             HttpExchange exchange, TransactionRequest request, TransactionOutcome outcome) {
-        if (exchange.isOver()) {
+        if (exchange.isDone()) {
             exchange.abandon();
             return;
         }
         switch (outcome) {
             case TransactionOutcome.Committed committed ->
-                    exchange.json(200, Map.of("version", committed.version().toString()));
-            case TransactionOutcome.Refused(Key key, StrongOutcome.ConditionFailed failed) ->
-                    exchange.problem(
-                            StrongHeaders.failedCondition(
-                                            condition(request, key), key, failed.present())
-                                    .about(key));
-            case TransactionOutcome.Refused(Key key, StrongOutcome.Fenced fenced) ->
-                    exchange.problem(
-                            StrongHeaders.fenced(exchange.headers(), key, fenced.by()).about(key));
+                    exchange.sendJson(200, Map.of("version", committed.version().toString()));
+            case TransactionOutcome.Rejected(Key key, StrongOutcome.ConditionFailed failed) ->
+                    exchange.sendProblem(
+                            StrongKeyHeaders.failedCondition(
+                                            describeCondition(request, key),
+                                            key,
+                                            failed.currentVersion())
+                                    .withKey(key));
+            case TransactionOutcome.Rejected(Key key, StrongOutcome.Fenced fenced) ->
+                    exchange.sendProblem(
+                            StrongKeyHeaders.fencingProblem(
+                                            exchange.headers(), key, fenced.highestToken())
+                                    .withKey(key));
             case StrongOutcome.IdInUse _ ->
-                    exchange.problem(
+                    exchange.sendProblem(
                             Problem.of(
                                     ProblemCode.ID_IN_USE,
                                     "a transaction with other keys, conditions or values has"
@@ -128,10 +133,10 @@ public record TransactionRoutes(
                                             + request.id()
                                             + "'"));
             case Failure failure -> {
-                meter.writeFailed(failure);
-                exchange.problem(
+                meter.recordWriteFailure(failure);
+                exchange.sendProblem(
                         FailureMapper.problem(failure, true)
-                                .advising(
+                                .withAdvice(
                                         "an earlier attempt may have taken effect, so send the same"
                                                 + " request again, to any node")
                                 .with("outcome", "unknown"));
@@ -139,11 +144,11 @@ public record TransactionRoutes(
         }
     }
 
-    private static String condition(TransactionRequest request, Key key) {
+    private static String describeCondition(TransactionRequest request, Key key) {
         for (TransactionRequest.Part part : request.parts()) {
             if (part.key().equals(key)
                     && part.condition() instanceof Condition.Unchanged unchanged) {
-                return "ifVersion is " + unchanged.since();
+                return "ifVersion is " + unchanged.version();
             }
         }
         return "ifAbsent is true";
@@ -151,40 +156,46 @@ public record TransactionRoutes(
 
     public void snapshot(HttpExchange exchange, RequestTarget target) {
         long timeoutNanos = timeoutNanos(exchange, target);
-        StrongHeaders.rejectFence(exchange.headers());
+        StrongKeyHeaders.rejectFencingToken(exchange.headers());
         BodyReader.read(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
                 body -> {
-                    List<Key> named = KeysBody.keys(body);
-                    named.forEach(
-                            key -> RequestFilter.require(exchange, Grant.Role.READ, key.bucket()));
-                    Consumer<SnapshotOutcome> ended =
-                            outcome -> exchange.onLoop(() -> answer(exchange, named, outcome));
-                    admission.enter(
+                    List<Key> requestedKeys = MultiKeyBody.parseSnapshotKeys(body);
+                    requestedKeys.forEach(key ->
+                            RequestFilter.requireRole(exchange, Grant.Role.READ, key.bucket()));
+                    Consumer<SnapshotOutcome> onOutcome =
+                            outcome ->
+                                    exchange.runOnEventLoop(
+                                            () -> respond(exchange, requestedKeys, outcome));
+                    admission.admit(
                             exchange,
                             timeoutNanos,
                             null,
                             null,
-                            ended::accept,
-                            left -> keys.snapshot(named, left, ended));
+                            onOutcome::accept,
+                            remainingNanos ->
+                                    keys.snapshot(requestedKeys, remainingNanos, onOutcome));
                 });
     }
 
-    private static void answer(HttpExchange exchange, List<Key> named, SnapshotOutcome outcome) {
-        if (exchange.isOver()) {
+    private static void respond(
+            HttpExchange exchange, List<Key> requestedKeys, SnapshotOutcome outcome) {
+        if (exchange.isDone()) {
             exchange.abandon();
             return;
         }
         switch (outcome) {
-            case SnapshotOutcome.Taken taken ->
+            case SnapshotOutcome.Taken snapshot ->
                     exchange.end(
-                            200, Json.CONTENT_TYPE, ObjectDocument.toJson(named, taken.values()));
+                            200,
+                            Json.CONTENT_TYPE,
+                            ObjectDocument.toJson(requestedKeys, snapshot.values()));
             case SnapshotOutcome.TooLarge _ ->
-                    exchange.problem(
-                            KeysBody.tooLarge(
+                    exchange.sendProblem(
+                            MultiKeyBody.tooLarge(
                                     "the values of these keys", SnapshotOutcome.MAX_BYTES));
-            case Failure failure -> exchange.problem(FailureMapper.problem(failure, false));
+            case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
         }
     }
 }

@@ -33,34 +33,35 @@ public record Watches(
 
     /** The parameter {@code wait}, or 0. */
     static long waitNanos(Map<String, byte[]> parameters) {
-        byte[] given = parameters.get(WAIT);
-        if (given == null) {
+        byte[] value = parameters.get(WAIT);
+        if (value == null) {
             return 0;
         }
-        String text = new String(given, UTF_8);
+        String text = new String(value, UTF_8);
         Duration wait;
         try {
-            wait = Quantities.time(text);
+            wait = Quantities.parseDuration(text);
         } catch (IllegalArgumentException _) {
             wait = null;
         }
         if (wait == null || wait.compareTo(MAX_WAIT) > 0) {
-            throw HeaderValues.oneOf("query parameter wait", text, "a duration from 0s to 50s");
+            throw HeaderValues.invalidValue(
+                    "query parameter wait", text, "a duration from 0s to 50s");
         }
         return wait.toNanos();
     }
 
     /** Counts the request as a watcher, and ends it when the node stops. */
     void admit(HttpExchange exchange, Runnable cleanUp) {
-        Runnable[] forget = {() -> {}};
-        exchange.becomeWatcher(() -> {
-            forget[0].run();
+        Runnable[] unsubscribe = {() -> {}};
+        exchange.moveToWatcherQuota(() -> {
+            unsubscribe[0].run();
             cleanUp.run();
         });
-        forget[0] =
+        unsubscribe[0] =
                 gate.whenClosed(() ->
-                        exchange.onLoop(() ->
-                                exchange.problem(
+                        exchange.runOnEventLoop(() ->
+                                exchange.sendProblem(
                                         Problem.notReady(
                                                 "the node is stopping and cannot wait; use another node"))));
     }
@@ -77,12 +78,12 @@ public record Watches(
             boolean isStrong,
             long waitNanos,
             BiConsumer<Long, Consumer<T>> read,
-            Predicate<T> isKnown,
+            Predicate<T> isUnchanged,
             Consumer<T> respond) {
         VersionGate.require(cluster, ClusterVersion.V0_3, WAIT);
-        Watch<T> watch = new Watch<>(this, exchange, key, isStrong, read, isKnown, respond);
+        Watch<T> watch = new Watch<>(this, exchange, key, isStrong, read, isUnchanged, respond);
         admit(exchange, watch::stop);
-        exchange.report().watches();
+        exchange.telemetry().markAsWatch();
         watch.start(waitNanos);
     }
 
@@ -94,15 +95,15 @@ public record Watches(
         private final boolean isStrong;
         private final long timeoutNanos;
         private final BiConsumer<Long, Consumer<T>> read;
-        private final Predicate<T> isKnown;
+        private final Predicate<T> isUnchanged;
         private final Consumer<T> respond;
         private long timer = -1;
         private long deadlineNanos;
         private @Nullable Runnable cancelAtReplicas;
         private boolean isStopped;
         private boolean isReading;
-        private boolean isOutdated;
-        private boolean isLate;
+        private boolean needsReread;
+        private boolean hasWaitExpired;
 
         Watch(
                 Watches watches,
@@ -110,7 +111,7 @@ public record Watches(
                 Key key,
                 boolean isStrong,
                 BiConsumer<Long, Consumer<T>> read,
-                Predicate<T> isKnown,
+                Predicate<T> isUnchanged,
                 Consumer<T> respond) {
             this.watches = watches;
             this.exchange = exchange;
@@ -118,7 +119,7 @@ public record Watches(
             this.isStrong = isStrong;
             this.timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
             this.read = read;
-            this.isKnown = isKnown;
+            this.isUnchanged = isUnchanged;
             this.respond = respond;
         }
 
@@ -129,11 +130,11 @@ public record Watches(
                             .setTimer(
                                     Math.max(1, waitNanos / 1_000_000),
                                     _ ->
-                                            exchange.attempt(() -> {
-                                                isLate = true;
-                                                readAgain();
+                                            exchange.runGuarded(() -> {
+                                                hasWaitExpired = true;
+                                                triggerRead();
                                             }));
-            readAgain();
+            triggerRead();
         }
 
         void stop() {
@@ -144,13 +145,13 @@ public record Watches(
             }
         }
 
-        private void readAgain() {
-            isOutdated = isReading;
+        private void triggerRead() {
+            needsReread = isReading;
             if (!isReading) {
                 isReading = true;
-                boolean isLast = isLate;
+                boolean isFinalRead = hasWaitExpired;
                 // One change can wake thousands of watchers, which can afford to queue.
-                watches.admission.enter(
+                watches.admission.admit(
                         exchange,
                         timeoutNanos + MAX_WAIT.toNanos(),
                         null,
@@ -158,9 +159,9 @@ public record Watches(
                                 read.accept(
                                         timeoutNanos,
                                         result ->
-                                                exchange.onLoop(
+                                                exchange.runOnEventLoop(
                                                         sizeBytes(result),
-                                                        () -> take(result, isLast))));
+                                                        () -> onResult(result, isFinalRead))));
             }
         }
 
@@ -172,13 +173,13 @@ public record Watches(
             };
         }
 
-        private void take(T result, boolean isLast) {
+        private void onResult(T result, boolean isFinalRead) {
             exchange.requireAccess();
             isReading = false;
-            if (isLast || !isKnown.test(result)) {
+            if (isFinalRead || !isUnchanged.test(result)) {
                 respond.accept(result);
-            } else if (isOutdated) {
-                readAgain();
+            } else if (needsReread) {
+                triggerRead();
             } else if (cancelAtReplicas == null && !isStopped) {
                 awaitChange(result);
             }
@@ -194,7 +195,7 @@ public record Watches(
                                     ? Stamp.of(key, found.siblings())
                                     : null,
                             Math.max(1, deadlineNanos - System.nanoTime()),
-                            () -> exchange.onLoop(this::readAgain));
+                            () -> exchange.runOnEventLoop(this::triggerRead));
         }
     }
 }

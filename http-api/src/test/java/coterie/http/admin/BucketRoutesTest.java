@@ -21,18 +21,18 @@ class BucketRoutesTest {
     @AutoClose private final ApiServer api = new ApiServer(4);
 
     @Test
-    void whatIsSetIsAnsweredAndInForce() {
-        String all =
+    void putPropertiesAreReturnedAndTakeEffect() {
+        String properties =
                 "{\"n\":5,\"r\":1,\"w\":\"all\",\"quorum\":\"strict\",\"conflict\":\"last-write-wins\"}";
-        RawClient.Response put = api.put("/v1/buckets/b", all);
+        RawClient.Response put = api.put("/v1/buckets/b", properties);
         assertThat(put.status()).isEqualTo(200);
-        assertThat(put.text()).isEqualTo(all);
-        assertThat(api.request("GET", "/v1/buckets/b").text()).isEqualTo(all);
+        assertThat(put.text()).isEqualTo(properties);
+        assertThat(api.request("GET", "/v1/buckets/b").text()).isEqualTo(properties);
         assertThat(api.request("GET", "/v1/buckets/c").text()).isEqualTo(DEFAULTS);
     }
 
     @Test
-    void whatIsLeftOutTakesItsDefault() {
+    void omittedPropertiesTakeTheirDefaults() {
         api.put("/v1/buckets/b", "{\"n\":5,\"w\":5}");
         assertThat(api.put("/v1/buckets/b", " {} ").text()).isEqualTo(DEFAULTS);
         assertThat(api.request("GET", "/v1/buckets/b").text()).isEqualTo(DEFAULTS);
@@ -60,12 +60,12 @@ class BucketRoutesTest {
                 "[];object",
                 "~~;object"
             })
-    void whatMakesNoSenseIsRejectedByName(String body, String offender) {
-        RawClient.Response answer = api.put("/v1/buckets/b", body == null ? "" : body);
-        assertThat(answer.status()).isEqualTo(400);
-        assertThat(answer.json().get("type").asText()).endsWith(":bad-request");
-        assertThat(answer.json().get("detail").asText())
-                .contains(offender)
+    void invalidPropertyIsRejectedAndNamedInTheError(String body, String expectedDetail) {
+        RawClient.Response response = api.put("/v1/buckets/b", body == null ? "" : body);
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.json().get("type").asText()).endsWith(":bad-request");
+        assertThat(response.json().get("detail").asText())
+                .contains(expectedDetail)
                 .doesNotContain("StreamReadFeature");
         assertThat(api.request("GET", "/v1/buckets/b").text()).isEqualTo(DEFAULTS);
     }
@@ -80,16 +80,16 @@ class BucketRoutesTest {
                 "{\"w\":4};w 4",
                 "{\"w\":0};w 0"
             })
-    void numbersOutOfRangeMakeNoQuorum(String body, String offender) {
-        RawClient.Response answer = api.put("/v1/buckets/b", body);
-        assertThat(answer.status()).isEqualTo(400);
-        assertThat(answer.json().get("type").asText()).endsWith(":invalid-quorum");
-        assertThat(answer.json().get("detail").asText()).contains(offender);
-        assertThat(answer.json().get("members").asInt()).isEqualTo(4);
+    void outOfRangeNumbersAreRejectedAsInvalidQuorum(String body, String expectedDetail) {
+        RawClient.Response response = api.put("/v1/buckets/b", body);
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.json().get("type").asText()).endsWith(":invalid-quorum");
+        assertThat(response.json().get("detail").asText()).contains(expectedDetail);
+        assertThat(response.json().get("members").asInt()).isEqualTo(4);
     }
 
     @Test
-    void tooMuchIsRejectedAndSoIsABadTimeOutOrName() {
+    void oversizedBodyAndInvalidTimeoutNameOrParameterAreRejected() {
         assertThat(api.put("/v1/buckets/b", " ".repeat(5_000)).status()).isEqualTo(413);
         assertThat(api.put("/v1/buckets/b", "{}", "Coterie-Timeout-Ms: 0").status()).isEqualTo(400);
         assertThat(api.put("/v1/buckets/a%20b", "{}").status()).isEqualTo(400);
@@ -97,16 +97,16 @@ class BucketRoutesTest {
     }
 
     @Test
-    void whatIsNotAgreedOnSaysWhetherItMayYetBe() {
-        api.store.nextDecision = new ProposalResult.NotAgreed("no voter could propose");
-        JsonNode never = problem(503);
-        assertThat(never.get("type").asText()).endsWith(":quorum-not-met");
-        assertThat(never.get("outcome").asText()).isEqualTo("not-applied");
-        assertThat(never.get("required").asInt()).isEqualTo(2);
-        assertThat(never.at("/replicas/n3").asText()).isEqualTo("unreachable");
-        api.store.nextDecision = new ProposalResult.Unknown();
+    void failedProposalReportsWhetherItMayStillApply() {
+        api.store.nextProposalResult = new ProposalResult.NotCommitted("no voter could propose");
+        JsonNode notApplied = problem(503);
+        assertThat(notApplied.get("type").asText()).endsWith(":quorum-not-met");
+        assertThat(notApplied.get("outcome").asText()).isEqualTo("not-applied");
+        assertThat(notApplied.get("required").asInt()).isEqualTo(2);
+        assertThat(notApplied.at("/replicas/n3").asText()).isEqualTo("unreachable");
+        api.store.nextProposalResult = new ProposalResult.Unknown();
         assertThat(problem(503).get("outcome").asText()).isEqualTo("unknown");
-        api.store.nextDecision =
+        api.store.nextProposalResult =
                 new ProposalResult.Rejected(
                         new RingChangeResult.Rejected(
                                 RingChangeResult.Reason.CONFLICT, "too many"));
@@ -116,8 +116,8 @@ class BucketRoutesTest {
     }
 
     private JsonNode problem(int status) {
-        RawClient.Response answer = api.put("/v1/buckets/b", "{}");
-        assertThat(answer.status()).isEqualTo(status);
-        return answer.json();
+        RawClient.Response response = api.put("/v1/buckets/b", "{}");
+        assertThat(response.status()).isEqualTo(status);
+        return response.json();
     }
 }

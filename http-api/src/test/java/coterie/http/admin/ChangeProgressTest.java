@@ -27,86 +27,86 @@ class ChangeProgressTest {
     @BeforeEach
     void begin() {
         RingChange leave = new RingChange.Leave(new NodeId("n2"), false);
-        store.agree(new Command.Begin(leave, null));
+        store.commit(new Command.Begin(leave, null));
     }
 
     private JsonNode secondsLeft(int copiesLeft) {
-        return told(2, copiesLeft).at("/progress/secondsLeft");
+        return reportProgress(2, copiesLeft).at("/progress/secondsLeft");
     }
 
     /** What is shown once the one that leads has told this. */
-    private JsonNode told(int epoch, int copiesLeft) {
+    private JsonNode reportProgress(int epoch, int copiesLeft) {
         store.nextProgress =
                 new TransferStatus(new Epoch(epoch), copiesLeft, 0, 0, 0, 0, List.of());
-        return shown();
+        return changeDocument();
     }
 
-    private JsonNode shown() {
-        return Json.object(Json.bytes(Objects.requireNonNull(progress.change())));
+    private JsonNode changeDocument() {
+        return Json.parseObject(Json.bytes(Objects.requireNonNull(progress.change())));
     }
 
     private double copiesLeftByMetric() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        progress.show(new Meters(registry));
+        progress.registerMetrics(new Meters(registry));
         return registry.get("coterie.change.copies.left").gauge().value();
     }
 
     @Test
-    void nothingCountsAsMadeBeforeSomebodyHasToldOfThisStep() {
-        assertThat(shown().get("progress").isNull()).isTrue();
-        assertThat(told(1, 0).get("progress").isNull()).isTrue();
+    void noCopyCountsAsDoneBeforeFirstReportOfTheStep() {
+        assertThat(changeDocument().get("progress").isNull()).isTrue();
+        assertThat(reportProgress(1, 0).get("progress").isNull()).isTrue();
         double before = copiesLeftByMetric();
-        int total = told(2, 7).at("/progress/copiesTotal").asInt();
+        int total = reportProgress(2, 7).at("/progress/copiesTotal").asInt();
         assertThat(total).isGreaterThan(7);
         assertThat(before).isEqualTo(total);
         assertThat(copiesLeftByMetric()).isEqualTo(7);
     }
 
     @Test
-    void withinAStepItDoesNotGoBackThoughAnotherBeginsToLead() {
-        told(2, 3);
-        assertThat(told(2, 20).at("/progress/copiesLeft").asInt()).isEqualTo(3);
-        assertThat(told(1, 0).at("/progress/copiesLeft").asInt()).isEqualTo(3);
-        store.agree(new Command.Advance(new Epoch(2)));
-        assertThat(shown().get("progress").isNull()).isTrue();
-        assertThat(told(3, 0).at("/progress/copiesLeft").asInt()).isZero();
+    void progressWithinStepDoesNotRegressAfterLeaderChange() {
+        reportProgress(2, 3);
+        assertThat(reportProgress(2, 20).at("/progress/copiesLeft").asInt()).isEqualTo(3);
+        assertThat(reportProgress(1, 0).at("/progress/copiesLeft").asInt()).isEqualTo(3);
+        store.commit(new Command.Advance(new Epoch(2)));
+        assertThat(changeDocument().get("progress").isNull()).isTrue();
+        assertThat(reportProgress(3, 0).at("/progress/copiesLeft").asInt()).isZero();
         assertThat(copiesLeftByMetric()).isZero();
     }
 
-    private List<String> waitsFor() {
-        return shown().get("waitsFor").findValuesAsText("to");
+    private List<String> blockerReasons() {
+        return changeDocument().get("waitsFor").findValuesAsText("to");
     }
 
     @Test
-    void aMemberOutOfReachIsNamedWhereTheStepCannotEndWithoutIt() {
+    void unreachableMemberIsListedOnlyWhileItBlocksTheStep() {
         // n3 cannot be reached, and has copies to make since n2 leaves.
-        assertThat(waitsFor()).containsExactly("copy");
-        told(2, 1);
-        assertThat(waitsFor()).containsExactly("copy");
-        told(2, 0);
-        assertThat(waitsFor()).isEmpty();
-        store.agree(new Command.Advance(new Epoch(2)));
-        assertThat(waitsFor()).isEmpty();
-        store.agree(new Command.Cancel());
-        assertThat(waitsFor()).isEmpty();
+        assertThat(blockerReasons()).containsExactly("copy");
+        reportProgress(2, 1);
+        assertThat(blockerReasons()).containsExactly("copy");
+        reportProgress(2, 0);
+        assertThat(blockerReasons()).isEmpty();
+        store.commit(new Command.Advance(new Epoch(2)));
+        assertThat(blockerReasons()).isEmpty();
+        store.commit(new Command.Cancel());
+        assertThat(blockerReasons()).isEmpty();
     }
 
     @Test
-    void aLeaverOutOfReachIsWaitedForAndOneThatIsGivenUpIsNot() {
-        store.agree(new Command.Cancel());
-        store.agree(new Command.Begin(new RingChange.Leave(new NodeId("n3"), false), null));
-        assertThat(waitsFor()).containsExactly("compare");
-        store.agree(new Command.Advance(new Epoch(4)));
-        told(5, 0);
-        assertThat(waitsFor()).containsExactly("hand-over");
-        store.agree(new Command.Cancel());
-        store.agree(new Command.Advance(new Epoch(6)));
-        store.agree(new Command.Begin(new RingChange.Remove(new NodeId("n3"), false), null));
-        assertThat(waitsFor()).isEmpty();
+    void unreachableMemberBlocksItsLeaveButNotItsRemoval() {
+        store.commit(new Command.Cancel());
+        store.commit(new Command.Begin(new RingChange.Leave(new NodeId("n3"), false), null));
+        assertThat(blockerReasons()).containsExactly("compare");
+        store.commit(new Command.Advance(new Epoch(4)));
+        reportProgress(5, 0);
+        assertThat(blockerReasons()).containsExactly("hand-over");
+        store.commit(new Command.Cancel());
+        store.commit(new Command.Advance(new Epoch(6)));
+        store.commit(new Command.Begin(new RingChange.Remove(new NodeId("n3"), false), null));
+        assertThat(blockerReasons()).isEmpty();
     }
 
     @Test
-    void theRestIsTakenToGoAsWhatWasDone() {
+    void remainingTimeIsExtrapolatedFromProgress() {
         assertThat(secondsLeft(10).isNull()).isTrue();
         now += TimeUnit.SECONDS.toNanos(20);
         assertThat(secondsLeft(10).isNull()).isTrue();
@@ -117,14 +117,14 @@ class ChangeProgressTest {
     }
 
     @Test
-    void whatIsUndoneCopiesNothing() {
-        store.agree(new Command.Advance(new Epoch(2)));
-        store.agree(new Command.Cancel());
+    void cancelledChangeReportsNoProgress() {
+        store.commit(new Command.Advance(new Epoch(2)));
+        store.commit(new Command.Cancel());
         store.nextProgress = TransferStatus.idle(new Epoch(4));
-        JsonNode change = Json.object(Json.bytes(Objects.requireNonNull(progress.change())));
+        JsonNode change = Json.parseObject(Json.bytes(Objects.requireNonNull(progress.change())));
         assertThat(change.get("cancelled").asBoolean()).isTrue();
         assertThat(change.get("progress").isNull()).isTrue();
-        store.agree(new Command.Advance(new Epoch(4)));
+        store.commit(new Command.Advance(new Epoch(4)));
         assertThat(progress.change()).isNull();
     }
 }

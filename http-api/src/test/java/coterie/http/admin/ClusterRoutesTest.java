@@ -25,7 +25,7 @@ class ClusterRoutesTest {
     }
 
     @Test
-    void theClusterNamesItsMembersAsThisNodeSeesThem() {
+    void clusterStatusListsMembersAsThisNodeSeesThem() {
         JsonNode cluster = api.request("GET", "/v1/cluster").json();
         assertThat(cluster.get("cluster").asText()).matches("[0-9a-f]{16}");
         assertThat(cluster.get("epoch").asInt()).isEqualTo(1);
@@ -56,7 +56,7 @@ class ClusterRoutesTest {
     }
 
     @Test
-    void aKeyHasAPreferenceList() {
+    void preferenceListReturnsPrimariesAndFallbacks() {
         JsonNode list =
                 api.request("GET", "/v1/cluster/preference-list?bucket=b&key=a%2Fb&n=2").json();
         assertThat(list.get("primaries")).hasSize(2);
@@ -70,7 +70,7 @@ class ClusterRoutesTest {
     }
 
     @Test
-    void aBucketShowsWhatIsInForce() {
+    void unconfiguredBucketReturnsDefaultProperties() {
         assertThat(api.request("GET", "/v1/buckets/b").text())
                 .isEqualTo(
                         "{\"n\":3,\"r\":\"quorum\",\"w\":\"quorum\",\"quorum\":\"sloppy\",\"conflict\":\"siblings\"}");
@@ -78,7 +78,7 @@ class ClusterRoutesTest {
     }
 
     @Test
-    void theNodeTellsOfItself() {
+    void nodeEndpointReturnsIdVersionAndStatistics() {
         JsonNode node = api.request("GET", "/v1/node").json();
         assertThat(node.get("id").asText()).isEqualTo("n1");
         assertThat(node.get("version").asText()).isEqualTo("0.1.0");
@@ -88,7 +88,7 @@ class ClusterRoutesTest {
     }
 
     @Test
-    void healthAndMetricsAreThere() {
+    void healthAndMetricsEndpointsRespond() {
         assertThat(api.request("GET", "/health/live").status()).isEqualTo(200);
         assertThat(api.request("GET", "/health/ready").status()).isEqualTo(200);
         RawClient.Response metrics = api.request("GET", "/metrics");

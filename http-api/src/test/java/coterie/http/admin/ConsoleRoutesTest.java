@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.ring.NodeId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -23,31 +23,35 @@ class ConsoleRoutesTest {
     @AutoClose private final ApiServer api = new ApiServer(3);
 
     @Test
-    void aFileIsPackedForWhoeverTakesThatAndNotSentTwice() throws IOException {
+    void fileIsGzippedWhenAcceptedAndSupportsIfNoneMatch() throws IOException {
         RawClient.Response plain = api.request("GET", "/", "Accept-Encoding: gzip;q=0, br");
-        RawClient.Response packed = api.request("GET", "/", "Accept-Encoding: br, gzip");
+        RawClient.Response gzipped = api.request("GET", "/", "Accept-Encoding: br, gzip");
 
         assertThat(plain.text()).startsWith("<!doctype html>");
-        assertThat(plain.given("Content-Security-Policy"))
+        assertThat(plain.requiredHeader("Content-Security-Policy"))
                 .contains("default-src 'none'")
                 .doesNotContain("unsafe");
-        assertThat(new GZIPInputStream(new ByteArrayInputStream(packed.body())).readAllBytes())
+        assertThat(new GZIPInputStream(new ByteArrayInputStream(gzipped.body())).readAllBytes())
                 .isEqualTo(plain.body());
-        assertThat(api.request("GET", "/", "If-None-Match: " + plain.given("ETag")).status())
+        assertThat(
+                        api.request("GET", "/", "If-None-Match: " + plain.requiredHeader("ETag"))
+                                .status())
                 .isEqualTo(304);
-        assertThat(api.request("GET", "/", "If-None-Match: " + packed.given("ETag")).status())
+        assertThat(
+                        api.request("GET", "/", "If-None-Match: " + gzipped.requiredHeader("ETag"))
+                                .status())
                 .isEqualTo(200);
     }
 
     @Test
-    void nothingButThePagesFilesIsServed() {
+    void onlyConsoleFilesAreServed() {
         for (String name : List.of("Safety.class", "..%2Fhttp%2Fopenapi.json", "none.js", "..")) {
             assertProblem(api.request("GET", "/console/" + name), 404, "not-found", name);
         }
     }
 
     @Test
-    void aLinkFromAnotherSiteOpensThePageAndNothingElse() {
+    void crossSiteRequestMayLoadOnlyTheIndexPage() {
         assertThat(api.request("GET", "/", "Sec-Fetch-Site: cross-site").status()).isEqualTo(200);
         assertProblem(
                 api.request("GET", "/v1/caller", "Sec-Fetch-Site: cross-site"), 403, "forbidden");
@@ -59,15 +63,15 @@ class ConsoleRoutesTest {
             String path = "/v1/kv/b/" + type.length();
             api.put(path, "x", "Content-Type: " + type);
 
-            assertThat(api.request("GET", path).given("Content-Security-Policy"))
+            assertThat(api.request("GET", path).requiredHeader("Content-Security-Policy"))
                     .isEqualTo("sandbox");
         }
     }
 
     @Test
-    void safetyNamesWhoIsMissingAndWhatWaitsForThem() {
+    void safetyListsUnreachableMembersAndTheirHints() {
         api.repair.hints =
-                List.of(new HintCount(new NodeId("n3"), 2, 80, api.repair.wallMillis() - 9_000));
+                List.of(new HintBacklog(new NodeId("n3"), 2, 80, api.repair.wallMillis() - 9_000));
 
         JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
 
@@ -78,8 +82,8 @@ class ConsoleRoutesTest {
     }
 
     @Test
-    void theReplicasOfAShardWhoseDiskHasFailedAreMissing() {
-        api.isStopped = true;
+    void safetyReportsReplicasOnFailedDiskAsMissing() {
+        api.hasDiskFailure = true;
 
         JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
 
@@ -90,7 +94,7 @@ class ConsoleRoutesTest {
     }
 
     @Test
-    void loadCountsReadsAndWritesAndNoStatusRequests() {
+    void loadReportCountsReadsAndWritesButNotStatusRequests() {
         api.put("/v1/kv/b/k", "x");
         api.request("GET", "/v1/kv/b/k");
         api.request("GET", "/v1/kv/b/k");
@@ -106,7 +110,7 @@ class ConsoleRoutesTest {
     }
 
     @Test
-    void theBucketsSayThatAMemberWasNotHeard() {
+    void bucketListIsIncompleteWhenMemberIsUnreachable() {
         assertThat(api.request("GET", "/v1/buckets").text())
                 .isEqualTo(
                         "{\"buckets\":[{\"name\":\"b\",\"strong\":false,\"properties\":{\"n\":3,\"r\":\"quorum\","
@@ -115,7 +119,7 @@ class ConsoleRoutesTest {
     }
 
     @Test
-    void storageHasTheVersionAndSizesOfEachMemberThatResponds() {
+    void storageReportListsVersionAndSizesOfReachableMembers() {
         JsonNode nodes = api.request("GET", "/v1/cluster/storage").json().get("nodes");
 
         assertThat(nodes.at("/0/storage"))
@@ -125,10 +129,10 @@ class ConsoleRoutesTest {
     }
 
     @Test
-    void adviceIsOfAllMembersSamples() {
+    void adviceUsesSamplesOfAllReachableMembers() {
         JsonNode advice = api.request("GET", "/v1/advice?fresh=50&after=1s&reads=90.5&n=3").json();
 
-        assertThat(advice.get("samples").asInt()).isEqualTo(2 * ApiServer.SAMPLES);
+        assertThat(advice.get("samples").asInt()).isEqualTo(2 * ApiServer.SAMPLE_COUNT);
         assertThat(advice.get("wish"))
                 .hasToString(
                         "{\"n\":3,\"afterMillis\":1000,\"freshPercent\":50.0,\"readsPercent\":90.5}");
@@ -144,7 +148,7 @@ class ConsoleRoutesTest {
         "after=61s, above 60s",
         "n=x, a number"
     })
-    void aWishThatIsNoneIsRejectedByName(String parameter, String allowed) {
+    void invalidAdviceParameterIsRejectedWithAllowedValues(String parameter, String allowed) {
         assertProblem(
                 api.request("GET", "/v1/advice?" + parameter),
                 400,

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class MemberRoutesTest {
 
-    private static final String N2 = "/v1/cluster/members/n2";
-    private static final String N3 = "/v1/cluster/members/n3";
+    private static final String N2_PATH = "/v1/cluster/members/n2";
+    private static final String N3_PATH = "/v1/cluster/members/n3";
 
     @AutoClose private final ApiServer api = new ApiServer(4);
 
@@ -47,15 +47,15 @@ class MemberRoutesTest {
 
     private static void join(ApiServer api, String id, int weight) {
         RingChange join = new RingChange.Join(new Member(new NodeId(id), "default", weight));
-        api.store.agree(
+        api.store.commit(
                 new Command.Begin(join, new MemberAddress(new HostPort("127.0.0.1", 7105), null)));
     }
 
     @Test
-    void whoLeavesIsShownLeavingWithWhatMoves() {
-        RawClient.Response answer = post(N2 + "/leave");
-        assertThat(answer.status()).isEqualTo(202);
-        JsonNode plan = answer.json();
+    void leaveReturnsPlanAndMarksMemberAsLeaving() {
+        RawClient.Response response = post(N2_PATH + "/leave");
+        assertThat(response.status()).isEqualTo(202);
+        JsonNode plan = response.json();
         assertThat(plan.get("epoch").asLong()).isEqualTo(2);
         assertThat(plan.at("/change/kind").asText()).isEqualTo("leave");
         assertThat(plan.at("/change/member").asText()).isEqualTo("n2");
@@ -75,14 +75,14 @@ class MemberRoutesTest {
     }
 
     @Test
-    void aDryRunTellsTheSameAndChangesNothing() {
-        RawClient.Response tried = post(N2 + "/leave?dryRun=true");
-        assertThat(tried.status()).isEqualTo(200);
+    void dryRunReturnsTheSamePlanAndChangesNothing() {
+        RawClient.Response dryRun = post(N2_PATH + "/leave?dryRun=true");
+        assertThat(dryRun.status()).isEqualTo(200);
         assertThat(epoch()).isEqualTo(1);
         assertThat(cluster().get("change").isNull()).isTrue();
-        RawClient.Response done = post(N2 + "/leave?dryRun=false");
-        assertThat(done.status()).isEqualTo(202);
-        assertThat(done.text()).isEqualTo(tried.text());
+        RawClient.Response realRun = post(N2_PATH + "/leave?dryRun=false");
+        assertThat(realRun.status()).isEqualTo(202);
+        assertThat(realRun.text()).isEqualTo(dryRun.text());
         assertThat(post("/v1/cluster/cancel?dryRun=true").status()).isEqualTo(200);
         assertThat(cluster().get("change").isNull()).isFalse();
         post("/v1/cluster/cancel");
@@ -91,39 +91,46 @@ class MemberRoutesTest {
     }
 
     @Test
-    void theDeadAreRemovedAndTheLivingOnlyByForce() {
-        assertProblem(post(N2 + "/remove"), 409, "conflict", "n2", "leave");
-        assertProblem(post(N2 + "/remove?dryRun=true"), 409, "conflict", "n2");
+    void removeRequiresForceOnlyForReachableMember() {
+        assertProblem(post(N2_PATH + "/remove"), 409, "conflict", "n2", "leave");
+        assertProblem(post(N2_PATH + "/remove?dryRun=true"), 409, "conflict", "n2");
         assertThat(epoch()).isEqualTo(1);
-        JsonNode plan = post(N3 + "/remove").json();
+        JsonNode plan = post(N3_PATH + "/remove").json();
         assertThat(plan.at("/change/kind").asText()).isEqualTo("remove");
         assertThat(cluster().at("/members/2/state").asText()).isEqualTo("removed");
         post("/v1/cluster/cancel");
-        assertThat(post(N2 + "/remove?force=true").status()).isEqualTo(202);
+        assertThat(post(N2_PATH + "/remove?force=true").status()).isEqualTo(202);
     }
 
     @Test
-    void aStandbyTakesAPlaceAndNobodyElseDoes() {
+    void onlyStandbyCanReplaceMember() {
         join(api, "n5", 0);
         assertThat(cluster().at("/members/4/state").asText()).isEqualTo("standby");
         assertProblem(
-                api.send("POST", N2 + "/replace", "{\"by\":\"n4\"}"), 409, "conflict", "standby");
-        assertProblem(api.send("POST", N2 + "/replace", "{\"by\":\"n6\"}"), 404, "not-found", "n6");
+                api.send("POST", N2_PATH + "/replace", "{\"by\":\"n4\"}"),
+                409,
+                "conflict",
+                "standby");
         assertProblem(
-                api.send("POST", N2 + "/replace", "{\"by\":\"n2\"}"), 400, "bad-request", "n2");
+                api.send("POST", N2_PATH + "/replace", "{\"by\":\"n6\"}"), 404, "not-found", "n6");
+        assertProblem(
+                api.send("POST", N2_PATH + "/replace", "{\"by\":\"n2\"}"),
+                400,
+                "bad-request",
+                "n2");
         assertProblem(
                 api.send("POST", "/v1/cluster/members/n9/replace", "{\"by\":\"n5\"}"),
                 404,
                 "not-found",
                 "n9");
-        JsonNode plan = api.send("POST", N2 + "/replace", "{\"by\":\"n5\"}").json();
+        JsonNode plan = api.send("POST", N2_PATH + "/replace", "{\"by\":\"n5\"}").json();
         assertThat(plan.at("/change/by").asText()).isEqualTo("n5");
         assertThat(plan.at("/change/dead").asBoolean()).isFalse();
         plan.get("moves").forEach(move -> assertThat(move.get("to").asText()).isEqualTo("n5"));
         assertThat(cluster().at("/members/4/state").asText()).isEqualTo("joining");
         post("/v1/cluster/cancel");
         assertThat(
-                        api.send("POST", N3 + "/replace", "{\"by\":\"n5\"}")
+                        api.send("POST", N3_PATH + "/replace", "{\"by\":\"n5\"}")
                                 .json()
                                 .at("/change/dead")
                                 .asBoolean())
@@ -131,28 +138,31 @@ class MemberRoutesTest {
     }
 
     @Test
-    void weightAndZoneAreSet() {
-        RawClient.Response answer = api.send("PATCH", N2, "{\"weight\":3,\"zone\":\" b \"}");
-        assertThat(answer.status()).isEqualTo(202);
-        assertThat(answer.json().get("change").toString())
+    void patchSetsWeightAndZone() {
+        RawClient.Response response = api.send("PATCH", N2_PATH, "{\"weight\":3,\"zone\":\" b \"}");
+        assertThat(response.status()).isEqualTo(202);
+        assertThat(response.json().get("change").toString())
                 .isEqualTo("{\"kind\":\"set\",\"member\":\"n2\",\"weight\":3,\"zone\":\"b\"}");
         post("/v1/cluster/cancel");
-        assertThat(api.send("PATCH", N2 + "?dryRun=true", "{\"zone\":\"b\"}").json().toString())
+        assertThat(
+                        api.send("PATCH", N2_PATH + "?dryRun=true", "{\"zone\":\"b\"}")
+                                .json()
+                                .toString())
                 .contains("\"weight\":1,\"zone\":\"b\"");
         assertProblem(
-                api.send("PATCH", N2 + "?force=true", "{\"weight\":0}"),
+                api.send("PATCH", N2_PATH + "?force=true", "{\"weight\":0}"),
                 400,
                 "bad-request",
                 "force");
     }
 
     @Test
-    void whatIsNotNamedStaysAsAgreedThoughTheNodeThatIsAskedIsBehind() {
-        api.store.missNews(new Command.SetMember(new NodeId("n2"), 3, null));
-        api.store.missNews(new Command.Advance(new Epoch(2)));
-        api.store.missNews(new Command.Advance(new Epoch(3)));
+    void patchKeepsOmittedAttributeWhenNodeHasStaleMetadata() {
+        api.store.commitWithoutNotifying(new Command.SetMember(new NodeId("n2"), 3, null));
+        api.store.commitWithoutNotifying(new Command.Advance(new Epoch(2)));
+        api.store.commitWithoutNotifying(new Command.Advance(new Epoch(3)));
         assertThat(cluster().at("/members/1/weight").asInt()).isEqualTo(1);
-        assertThat(api.send("PATCH", N2, "{\"zone\":\"b\"}").json().get("change").toString())
+        assertThat(api.send("PATCH", N2_PATH, "{\"zone\":\"b\"}").json().get("change").toString())
                 .isEqualTo("{\"kind\":\"set\",\"member\":\"n2\",\"weight\":3,\"zone\":\"b\"}");
         assertThat(cluster().at("/change/weight").asInt()).isEqualTo(3);
     }
@@ -180,38 +190,51 @@ class MemberRoutesTest {
                 "~~;object",
                 "{;not JSON"
             })
-    void aWishThatMakesNoSenseIsRejectedByName(String body, String offender) {
+    void invalidPatchIsRejectedAndNamedInTheError(String body, String expectedDetail) {
         assertProblem(
-                api.send("PATCH", N2, body == null ? "" : body), 400, "bad-request", offender);
+                api.send("PATCH", N2_PATH, body == null ? "" : body),
+                400,
+                "bad-request",
+                expectedDetail);
         assertThat(epoch()).isEqualTo(1);
     }
 
     @Test
-    void bodiesParametersAndMethodsThatDoNotApplyAreRejectedByName() {
+    void invalidBodiesParametersAndMethodsAreRejected() {
         assertProblem(
-                api.send("PATCH", N2, "{\"zone\":\"" + "z".repeat(65) + "\"}"),
+                api.send("PATCH", N2_PATH, "{\"zone\":\"" + "z".repeat(65) + "\"}"),
                 400,
                 "bad-request",
                 "1 to 64");
-        assertThat(api.send("PATCH", N2, " ".repeat(5_000)).status()).isEqualTo(413);
-        assertProblem(api.send("POST", N2 + "/leave", "{\"by\":\"n1\"}"), 400, "bad-request", "by");
-        assertProblem(api.send("POST", N2 + "/replace", "{}"), 400, "bad-request", "by is");
+        assertThat(api.send("PATCH", N2_PATH, " ".repeat(5_000)).status()).isEqualTo(413);
         assertProblem(
-                api.send("POST", N2 + "/replace", "{\"by\":\"N 5\"}"), 400, "bad-request", "N 5");
+                api.send("POST", N2_PATH + "/leave", "{\"by\":\"n1\"}"), 400, "bad-request", "by");
+        assertProblem(api.send("POST", N2_PATH + "/replace", "{}"), 400, "bad-request", "by is");
         assertProblem(
-                api.send("POST", N2 + "/replace", "{\"with\":\"n5\"}"), 400, "bad-request", "with");
-        assertProblem(post(N2 + "/leave?force=yes"), 400, "bad-request", "yes", "true or false");
-        assertProblem(post(N2 + "/leave?force"), 400, "bad-request", "true or false");
-        assertProblem(post(N2 + "/leave?dryrun=true"), 400, "bad-request", "dryrun");
+                api.send("POST", N2_PATH + "/replace", "{\"by\":\"N 5\"}"),
+                400,
+                "bad-request",
+                "N 5");
         assertProblem(
-                api.request("POST", N2 + "/leave", "Coterie-Timeout-Ms: 0"), 400, "bad-request");
-        for (String target : new String[] {N2 + "/leave", "/v1/cluster/cancel"}) {
+                api.send("POST", N2_PATH + "/replace", "{\"with\":\"n5\"}"),
+                400,
+                "bad-request",
+                "with");
+        assertProblem(
+                post(N2_PATH + "/leave?force=yes"), 400, "bad-request", "yes", "true or false");
+        assertProblem(post(N2_PATH + "/leave?force"), 400, "bad-request", "true or false");
+        assertProblem(post(N2_PATH + "/leave?dryrun=true"), 400, "bad-request", "dryrun");
+        assertProblem(
+                api.request("POST", N2_PATH + "/leave", "Coterie-Timeout-Ms: 0"),
+                400,
+                "bad-request");
+        for (String target : new String[] {N2_PATH + "/leave", "/v1/cluster/cancel"}) {
             RawClient.Response get = api.request("GET", target);
             assertProblem(get, 405, "method-not-allowed", "GET");
             assertThat(get.header("Allow")).isEqualTo("POST");
         }
-        assertThat(api.request("DELETE", N2).header("Allow")).isEqualTo("PATCH");
-        assertThat(api.send("POST", N2 + "/leave", "{}").status()).isEqualTo(202);
+        assertThat(api.request("DELETE", N2_PATH).header("Allow")).isEqualTo("PATCH");
+        assertThat(api.send("POST", N2_PATH + "/leave", "{}").status()).isEqualTo(202);
     }
 
     @Test
@@ -226,53 +249,54 @@ class MemberRoutesTest {
     }
 
     @Test
-    void oneChangeAtATimeAndNoneBelowN() {
-        post(N2 + "/leave");
-        assertProblem(post(N3 + "/remove"), 409, "conflict", "in progress (n2 leaves)");
-        assertProblem(api.send("PATCH", N2, "{\"weight\":2}"), 409, "conflict", "in progress");
+    void changeIsRejectedDuringAnotherChangeOrWhenFewerThanNMembersRemain() {
+        post(N2_PATH + "/leave");
+        assertProblem(post(N3_PATH + "/remove"), 409, "conflict", "in progress (n2 leaves)");
+        assertProblem(api.send("PATCH", N2_PATH, "{\"weight\":2}"), 409, "conflict", "in progress");
         RawClient.Response cancelled = post("/v1/cluster/cancel");
         assertThat(cancelled.status()).isEqualTo(202);
         assertThat(cancelled.json().at("/change/member").asText()).isEqualTo("n2");
         assertThat(cancelled.json().get("cancelled").asBoolean()).isTrue();
         assertThat(cancelled.json().get("step").asText()).isEqualTo("settled");
         assertProblem(post("/v1/cluster/cancel"), 409, "conflict", "no ring change");
-        finish(N2);
+        completeForcedLeave(N2_PATH);
         // Three are left, and a bucket's n is 3 unless it was set.
-        assertProblem(post(N3 + "/remove"), 409, "conflict", "force");
-        assertProblem(api.send("PATCH", N3, "{\"weight\":0}"), 409, "conflict", "leave with force");
-        finish(N3);
-        finish("/v1/cluster/members/n4");
+        assertProblem(post(N3_PATH + "/remove"), 409, "conflict", "force");
+        assertProblem(
+                api.send("PATCH", N3_PATH, "{\"weight\":0}"), 409, "conflict", "leave with force");
+        completeForcedLeave(N3_PATH);
+        completeForcedLeave("/v1/cluster/members/n4");
         assertProblem(
                 post("/v1/cluster/members/n1/leave?force=true"), 409, "conflict", "last member");
-        assertProblem(post(N2 + "/leave"), 404, "not-found", "n2");
+        assertProblem(post(N2_PATH + "/leave"), 404, "not-found", "n2");
     }
 
     /** Has the member leave, by force, up to the end. */
-    private void finish(String member) {
-        long begun = post(member + "/leave?force=true").json().get("epoch").asLong();
-        api.store.agree(new Command.Advance(new Epoch(begun)));
+    private void completeForcedLeave(String member) {
+        long startEpoch = post(member + "/leave?force=true").json().get("epoch").asLong();
+        api.store.commit(new Command.Advance(new Epoch(startEpoch)));
         assertThat(cluster().at("/change/step").asText()).isEqualTo("switch");
-        api.store.agree(new Command.Advance(new Epoch(begun + 1)));
+        api.store.commit(new Command.Advance(new Epoch(startEpoch + 1)));
         assertThat(cluster().get("change").isNull()).isTrue();
         assertThat(cluster().toString()).doesNotContain("\"leaving\"");
     }
 
     @Test
-    void whatIsNotAgreedOnSaysWhetherItMayYetBe() {
-        api.store.nextDecision = new ProposalResult.NotAgreed("no voter could propose");
-        RawClient.Response never = post(N2 + "/leave");
-        assertProblem(never, 503, "quorum-not-met", "the ring was not changed");
-        assertThat(never.json().get("outcome").asText()).isEqualTo("not-applied");
-        api.store.nextDecision = new ProposalResult.Unknown();
-        RawClient.Response perhaps = post("/v1/cluster/cancel");
-        assertProblem(perhaps, 503, "quorum-not-met", "may still take effect");
-        assertThat(perhaps.json().get("outcome").asText()).isEqualTo("unknown");
-        assertThat(perhaps.json().at("/replicas/n3").asText()).isEqualTo("unreachable");
+    void failedProposalReportsWhetherItMayStillApply() {
+        api.store.nextProposalResult = new ProposalResult.NotCommitted("no voter could propose");
+        RawClient.Response notApplied = post(N2_PATH + "/leave");
+        assertProblem(notApplied, 503, "quorum-not-met", "the ring was not changed");
+        assertThat(notApplied.json().get("outcome").asText()).isEqualTo("not-applied");
+        api.store.nextProposalResult = new ProposalResult.Unknown();
+        RawClient.Response unknown = post("/v1/cluster/cancel");
+        assertProblem(unknown, 503, "quorum-not-met", "may still take effect");
+        assertThat(unknown.json().get("outcome").asText()).isEqualTo("unknown");
+        assertThat(unknown.json().at("/replicas/n3").asText()).isEqualTo("unreachable");
     }
 
     @Test
-    void howFarAChangeIsIsToldInTheClusterAndInTheMetrics() {
-        post(N2 + "/leave");
+    void changeProgressAppearsInClusterStatusAndMetrics() {
+        post(N2_PATH + "/leave");
         assertThat(cluster().at("/change/progress").isNull()).isTrue();
         NodeId n4 = new NodeId("n4");
         api.store.nextProgress =
@@ -284,7 +308,7 @@ class MemberRoutesTest {
                         1_200,
                         64_000,
                         List.of(
-                                new TransferStatus.Running(
+                                new TransferStatus.RunningTransfer(
                                         new PartitionId(3), new NodeId("n2"), n4, 1_200, 5_000)));
         JsonNode cluster = cluster();
         assertThat(cluster.at("/change/progress/copiesTotal").asInt()).isGreaterThan(3);
@@ -312,25 +336,29 @@ class MemberRoutesTest {
     }
 
     @Test
-    void aNodeThatIsDrainingChangesNothing() {
+    void drainingNodeRejectsRingChanges() {
         api.gate.drain();
-        assertProblem(post(N2 + "/leave"), 503, "not-ready", "draining");
+        assertProblem(post(N2_PATH + "/leave"), 503, "not-ready", "draining");
         assertProblem(post("/v1/cluster/cancel"), 503, "not-ready", "draining");
     }
 
     @Test
-    void severalMembersChangeTogether() {
-        String both = "/v1/cluster/members/n2,n3";
-        assertProblem(post(both + "/leave"), 409, "conflict", "without n2, n3 there are 2 members");
-        assertProblem(post(both + "/remove"), 409, "conflict", "n2 is reachable");
-        assertProblem(post(both + ",n9/leave?force=true"), 404, "not-found", "n9");
+    void oneRequestCanChangeSeveralMembers() {
+        String twoMembersPath = "/v1/cluster/members/n2,n3";
         assertProblem(
-                api.send("POST", both + "/replace", "{\"by\":\"n4\"}"),
+                post(twoMembersPath + "/leave"),
+                409,
+                "conflict",
+                "without n2, n3 there are 2 members");
+        assertProblem(post(twoMembersPath + "/remove"), 409, "conflict", "n2 is reachable");
+        assertProblem(post(twoMembersPath + ",n9/leave?force=true"), 404, "not-found", "n9");
+        assertProblem(
+                api.send("POST", twoMembersPath + "/replace", "{\"by\":\"n4\"}"),
                 400,
                 "bad-request",
                 "one member");
 
-        JsonNode plan = api.send("PATCH", both, "{\"weight\":3}").json();
+        JsonNode plan = api.send("PATCH", twoMembersPath, "{\"weight\":3}").json();
 
         assertThat(plan.at("/change/member").asText()).isEqualTo("n2,n3");
         assertThat(cluster().at("/change/parts").findValuesAsText("weight"))
@@ -338,18 +366,21 @@ class MemberRoutesTest {
     }
 
     @Test
-    void severalMembersChangeOnlyIfEveryRemainingMemberSupportsIt() {
-        api.store.oldMembers = List.of(new NodeId("n3"));
+    void multiMemberChangeRequiresSupportFromAllRemainingMembers() {
+        api.store.previousReleaseMembers = List.of(new NodeId("n3"));
 
-        assertProblem(post(N2 + ",n4/remove?force=true"), 503, "not-ready", "upgrade.hold");
+        assertProblem(post(N2_PATH + ",n4/remove?force=true"), 503, "not-ready", "upgrade.hold");
         assertProblem(
-                api.send("PATCH", N2 + ",n3", "{\"weight\":3}"), 503, "not-ready", "upgrade.hold");
-        assertThat(post(N2 + ",n3/remove?force=true").status()).isEqualTo(202);
+                api.send("PATCH", N2_PATH + ",n3", "{\"weight\":3}"),
+                503,
+                "not-ready",
+                "upgrade.hold");
+        assertThat(post(N2_PATH + ",n3/remove?force=true").status()).isEqualTo(202);
     }
 
     @Test
-    void onlyTheMemberItselfCanBeToldToTrustItsDirectory() {
-        assertProblem(post(N2 + "/trust"), 409, "conflict", "send the request to n2");
+    void trustRequestMustBeSentToTheMemberItNames() {
+        assertProblem(post(N2_PATH + "/trust"), 409, "conflict", "send the request to n2");
         assertThat(post("/v1/cluster/members/n1/trust").text()).isEqualTo("{\"awaited\":[]}");
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
-import coterie.http.FakeRepair;
+import coterie.http.FakeRepairStatus;
 import coterie.http.RawClient;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.PeerRepairStatus;
@@ -35,20 +35,20 @@ class RepairRoutesTest {
         api.close();
     }
 
-    private void owed(int partition, String peer, PendingRepair.Reason reason) {
-        api.repair.owed.add(
+    private void addPendingRepair(int partition, String peer, PendingRepair.Reason reason) {
+        api.repair.pendingRepairs.add(
                 new PendingRepair(new PartitionId(partition), new NodeId(peer), reason));
     }
 
     @Test
-    void aNodeWithoutDebtSaysSo() {
+    void nodeWithoutHintsOrPendingRepairsReturnsEmptyLists() {
         assertThat(api.request("GET", "/v1/hints").text())
                 .isEqualTo("{\"targets\":[],\"unverified\":[]}");
     }
 
     @Test
     void hintsAreCountedByTargetWithTheAgeOfTheOldest() {
-        api.repair.hint("n2", 17, 20_480, 12_999);
+        api.repair.setHints("n2", 17, 20_480, 12_999);
         String targets =
                 "[{\"target\":\"n2\",\"hints\":17,\"bytes\":20480,\"oldestAgeSeconds\":12}]";
         assertThat(api.request("GET", "/v1/hints").text())
@@ -63,19 +63,19 @@ class RepairRoutesTest {
     }
 
     @Test
-    void theMetricsOfHintsFollowTheMembers() {
+    void hintMetricsTrackMembershipChanges() {
         String metrics = "/metrics";
         assertThat(api.request("GET", metrics).text()).contains("coterie_hints{target=\"n3\"} 0.0");
         RingChange join = new RingChange.Join(Member.of(new NodeId("n4")));
-        api.store.agree(new Command.Begin(join, null));
+        api.store.commit(new Command.Begin(join, null));
         assertThat(api.request("GET", metrics).text())
                 .contains(
                         "coterie_hints{target=\"n4\"} 0.0",
                         "coterie_hints_bytes{target=\"n4\"} 0.0",
                         "coterie_hints_oldest_age_seconds{target=\"n4\"} 0.0")
                 .doesNotContain("coterie_hints{target=\"n1\"}");
-        api.repair.hint("n4", 2, 300, 5_000);
-        api.store.agree(new Command.Cancel());
+        api.repair.setHints("n4", 2, 300, 5_000);
+        api.store.commit(new Command.Cancel());
         assertThat(api.request("GET", metrics).text())
                 .contains("coterie_hints{target=\"n4\"} 2.0", "coterie_hints{target=\"n2\"} 0.0");
         api.repair.hints = List.of();
@@ -85,17 +85,17 @@ class RepairRoutesTest {
     }
 
     @Test
-    void anAgeIsNotNegativeWhereTheClockWasSetBack() {
-        api.repair.hint("n2", 1, 100, -5_000);
+    void hintAgeIsZeroWhenClockWasSetBack() {
+        api.repair.setHints("n2", 1, 100, -5_000);
         assertThat(api.request("GET", "/v1/hints").json().at("/targets/0/oldestAgeSeconds").asInt())
                 .isZero();
     }
 
     @Test
-    void whatNoHintCoversIsListedOnceForWhoMayLackIt() {
-        owed(3, "n2", PendingRepair.Reason.MISSED_HINT);
-        owed(5, "n2", PendingRepair.Reason.EMPTY_START);
-        owed(5, "n3", PendingRepair.Reason.EMPTY_START);
+    void pendingRepairIsListedOncePerUnverifiedReplica() {
+        addPendingRepair(3, "n2", PendingRepair.Reason.MISSED_HINT);
+        addPendingRepair(5, "n2", PendingRepair.Reason.POSSIBLE_DATA_LOSS);
+        addPendingRepair(5, "n3", PendingRepair.Reason.POSSIBLE_DATA_LOSS);
         String unverified =
                 "[{\"target\":\"n1\",\"partition\":5},{\"target\":\"n2\",\"partition\":3}]";
         assertThat(api.request("GET", "/v1/hints").json().get("unverified"))
@@ -106,38 +106,41 @@ class RepairRoutesTest {
     }
 
     @Test
-    void aRoundIsAskedForAndWatched() {
+    void antiEntropyRoundCanBeStartedAndPolled() {
         assertThat(api.request("GET", "/v1/anti-entropy").text())
                 .isEqualTo(
                         "{\"round\":6,\"running\":false,\"exchangesDone\":2,\"exchangesTotal\":2,"
                                 + "\"keysRepaired\":3,\"falseRepairs\":1}");
-        RawClient.Response asked = api.request("POST", "/v1/anti-entropy");
-        assertThat(asked.status()).isEqualTo(202);
-        assertThat(asked.text()).isEqualTo("{\"round\":7}");
+        RawClient.Response started = api.request("POST", "/v1/anti-entropy");
+        assertThat(started.status()).isEqualTo(202);
+        assertThat(started.text()).isEqualTo("{\"round\":7}");
         assertThat(api.request("GET", "/v1/anti-entropy").text())
                 .startsWith("{\"round\":7,\"running\":true,\"exchangesDone\":0");
     }
 
-    private static PeerRepairStatus exchange(int partition, String peer, long at, String ending) {
-        return new PeerRepairStatus(new PartitionId(partition), new NodeId(peer), at, ending);
+    private static PeerRepairStatus session(
+            int partition, String peer, long verifiedAtMillis, String outcome) {
+        return new PeerRepairStatus(
+                new PartitionId(partition), new NodeId(peer), verifiedAtMillis, outcome);
     }
 
     @Test
-    void theNodeShowsEachComparisonAndTheOldest() {
-        long now = FakeRepair.NOW_MILLIS;
-        api.repair.comparisons =
-                new RepairStatus.Comparisons(
+    void nodeStatusListsRepairSessionsAndOldestVerification() {
+        long now = FakeRepairStatus.NOW_MILLIS;
+        api.repair.repairState =
+                new RepairStatus.RepairState(
                         List.of(
-                                exchange(0, "n2", now - 60_000, "VERIFIED"),
-                                exchange(1, "n3", now - 90_000, "TIMED_OUT")),
+                                session(0, "n2", now - 60_000, "VERIFIED"),
+                                session(1, "n3", now - 90_000, "TIMED_OUT")),
                         1,
                         1);
-        JsonNode shown = api.request("GET", "/v1/node").json().get("antiEntropy");
-        assertThat(shown.get("round").asInt()).isEqualTo(6);
-        assertThat(shown.get("trees")).isEqualTo(json("{\"trusted\":1,\"rebuilding\":1}"));
-        assertThat(shown.get("oldestVerifiedAt").asText()).isEqualTo("2026-11-21T09:58:30.123Z");
-        assertThat(shown.get("neverVerified").asInt()).isZero();
-        assertThat(shown.get("exchanges").get(1))
+        JsonNode antiEntropy = api.request("GET", "/v1/node").json().get("antiEntropy");
+        assertThat(antiEntropy.get("round").asInt()).isEqualTo(6);
+        assertThat(antiEntropy.get("trees")).isEqualTo(json("{\"trusted\":1,\"rebuilding\":1}"));
+        assertThat(antiEntropy.get("oldestVerifiedAt").asText())
+                .isEqualTo("2026-11-21T09:58:30.123Z");
+        assertThat(antiEntropy.get("neverVerified").asInt()).isZero();
+        assertThat(antiEntropy.get("exchanges").get(1))
                 .isEqualTo(
                         json(
                                 "{\"partition\":1,\"peer\":\"n3\","
@@ -151,18 +154,18 @@ class RepairRoutesTest {
     }
 
     @Test
-    void aPairThatWasNeverVerifiedHasNoTime() {
-        api.repair.comparisons =
-                new RepairStatus.Comparisons(
+    void neverVerifiedPartitionHasNoVerificationTime() {
+        api.repair.repairState =
+                new RepairStatus.RepairState(
                         List.of(
-                                exchange(0, "n2", FakeRepair.NOW_MILLIS, "VERIFIED"),
-                                exchange(1, "n3", 0, "")),
+                                session(0, "n2", FakeRepairStatus.NOW_MILLIS, "VERIFIED"),
+                                session(1, "n3", 0, "")),
                         0,
                         2);
-        JsonNode shown = api.request("GET", "/v1/node").json().get("antiEntropy");
-        assertThat(shown.get("oldestVerifiedAt").isNull()).isTrue();
-        assertThat(shown.get("neverVerified").asInt()).isEqualTo(1);
-        assertThat(shown.get("exchanges").get(1))
+        JsonNode antiEntropy = api.request("GET", "/v1/node").json().get("antiEntropy");
+        assertThat(antiEntropy.get("oldestVerifiedAt").isNull()).isTrue();
+        assertThat(antiEntropy.get("neverVerified").asInt()).isEqualTo(1);
+        assertThat(antiEntropy.get("exchanges").get(1))
                 .isEqualTo(
                         json(
                                 "{\"partition\":1,\"peer\":\"n3\",\"verifiedAt\":null,\"last\":null}"));
@@ -173,8 +176,8 @@ class RepairRoutesTest {
     }
 
     @Test
-    void aFallbackIsShownWithThePrimaryForWhichItStandsIn() {
-        api.store.standInForSecond = new NodeId("n4");
+    void replicasHeaderListsFallbackWithThePrimaryItReplaces() {
+        api.store.fallbackForN2 = new NodeId("n4");
         assertThat(api.put("/v1/kv/b/k", "x").header("Coterie-Replicas"))
                 .isEqualTo("n1,n4(for n2)");
         assertThat(api.request("GET", "/v1/kv/b/k").header("Coterie-Replicas"))

@@ -35,63 +35,63 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Who is served, and with what. */
 class AccessTest {
 
-    @AutoClose private final ApiServer api = upgraded(new ApiServer(3));
+    @AutoClose private final ApiServer api = withTokenSupport(new ApiServer(3));
 
-    private static ApiServer upgraded(ApiServer api) {
-        api.store.agree(new Command.SetStrongCopies(3));
-        api.store.agree(new Command.Identify(new ClusterId("00000000000000aa")));
+    private static ApiServer withTokenSupport(ApiServer api) {
+        api.store.commit(new Command.SetStrongCopies(3));
+        api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         return api;
     }
 
     /** Makes a token, and returns its header. */
-    private String create(String name, String role, String... by) {
-        RawClient.Response made =
-                api.put("/v1/tokens/" + name, "{\"roles\":[\"" + role + "\"]}", by);
-        assertThat(made.status()).as(made.text()).isEqualTo(200);
-        return "Authorization: Bearer " + made.json().path("token").asText();
+    private String createToken(String name, String role, String... authorization) {
+        RawClient.Response response =
+                api.put("/v1/tokens/" + name, "{\"roles\":[\"" + role + "\"]}", authorization);
+        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        return "Authorization: Bearer " + response.json().path("token").asText();
     }
 
     @Test
     void everyRouteNeedsItsRoleOnceThereIsAToken() {
-        String admin = create("root", "admin");
-        String elsewhere = create("elsewhere", "admin:y*", admin);
-        String reader = create("reader", "read:x", admin);
-        String writer = create("writer", "write", admin);
+        String admin = createToken("root", "admin");
+        String otherBucketAdmin = createToken("elsewhere", "admin:y*", admin);
+        String reader = createToken("reader", "read:x", admin);
+        String writer = createToken("writer", "write", admin);
         for (Route route : api.routes()) {
             for (HttpMethod method :
                     route.methods() == null ? Set.<HttpMethod>of() : route.methods()) {
                 String path = route.getName().replaceAll("\\{\\w+}", "x");
-                boolean reads = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
-                boolean ofKeys = path.matches("/v1/(kv|siblings|strong|locks|changes)/.*");
-                boolean ofAdmins =
+                boolean isRead = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
+                boolean isKeyRoute = path.matches("/v1/(kv|siblings|strong|locks|changes)/.*");
+                boolean isAdminRoute =
                         path.matches("/v1/(tokens|node/b).*")
-                                || (!reads && path.matches("/v1/(cluster|buckets|anti|node).*"));
+                                || (!isRead && path.matches("/v1/(cluster|buckets|anti|node).*"));
                 Predicate<String> isForbidden =
                         token -> api.request(method.name(), path, token).status() == 403;
 
                 assertThat(
                                 List.of(
                                         api.request(method.name(), path).status() == 401,
-                                        isForbidden.test(elsewhere),
+                                        isForbidden.test(otherBucketAdmin),
                                         isForbidden.test(reader),
                                         isForbidden.test(writer),
                                         isForbidden.test(admin)))
                         .as("%s %s", method, path)
                         .containsExactly(
                                 !path.matches("/(health/.*|console/.*|openapi.json)?"),
-                                ofAdmins || ofKeys || path.startsWith("/v1/buckets/"),
-                                ofAdmins || (ofKeys && !reads),
-                                ofAdmins,
+                                isAdminRoute || isKeyRoute || path.startsWith("/v1/buckets/"),
+                                isAdminRoute || (isKeyRoute && !isRead),
+                                isAdminRoute,
                                 false);
             }
         }
     }
 
     @Test
-    void noOtherBucketIsReachedThroughAPathABodyOrAFence() {
-        String admin = create("root", "admin");
-        String shop = create("shop", "write:carts-*", admin);
-        String both =
+    void otherBucketIsNotAccessibleThroughPathBodyOrFencingToken() {
+        String admin = createToken("root", "admin");
+        String shop = createToken("shop", "write:carts-*", admin);
+        String twoBucketBody =
                 "{\"keys\":[{\"bucket\":\"carts-1\",\"key\":\"k\"},{\"bucket\":\"bank\",\"key\":\"k\"}]}";
 
         assertThat(api.put("/v1/kv/carts-1/k", "first use", shop).status()).isEqualTo(204);
@@ -103,8 +103,13 @@ class AccessTest {
                 "bucket");
         assertProblem(
                 api.request("GET", "http://x/v1/kv/bank/k", shop), 403, "forbidden", "read:bank");
-        assertProblem(api.put("/v1/transactions/t", both, shop), 403, "forbidden", "write:bank");
-        assertProblem(api.send("POST", "/v1/snapshot", both, shop), 403, "forbidden", "read:bank");
+        assertProblem(
+                api.put("/v1/transactions/t", twoBucketBody, shop), 403, "forbidden", "write:bank");
+        assertProblem(
+                api.send("POST", "/v1/snapshot", twoBucketBody, shop),
+                403,
+                "forbidden",
+                "read:bank");
         assertProblem(
                 api.put("/v1/strong/carts-1/k", "v", shop, "Coterie-Fence: bank=1"),
                 403,
@@ -112,7 +117,10 @@ class AccessTest {
                 "write:bank");
         assertProblem(
                 api.request(
-                        "GET", "/v1/strong/b/k", create("r", "read", admin), "Coterie-Fence: l=1"),
+                        "GET",
+                        "/v1/strong/b/k",
+                        createToken("r", "read", admin),
+                        "Coterie-Fence: l=1"),
                 403,
                 "forbidden",
                 "write:b,");
@@ -120,33 +128,33 @@ class AccessTest {
     }
 
     @Test
-    void aRevokedTokenStaysOutWhenItsNameIsGivenAgain() {
-        String admin = create("root", "admin");
-        String old = create("shop", "read", admin);
-        assertThat(api.request("GET", "/v1/node", old).status()).isEqualTo(200);
+    void revokedTokenStaysInvalidWhenItsNameIsReused() {
+        String admin = createToken("root", "admin");
+        String revokedToken = createToken("shop", "read", admin);
+        assertThat(api.request("GET", "/v1/node", revokedToken).status()).isEqualTo(200);
 
         assertThat(api.request("DELETE", "/v1/tokens/shop", admin).status()).isEqualTo(204);
-        assertProblem(api.request("GET", "/v1/node", old), 401, "unauthorized", "revoked");
-        String next = create("shop", "read", admin);
+        assertProblem(api.request("GET", "/v1/node", revokedToken), 401, "unauthorized", "revoked");
+        String newToken = createToken("shop", "read", admin);
 
         assertThat(
-                        Stream.of(old, next, old)
+                        Stream.of(revokedToken, newToken, revokedToken)
                                 .map(token -> api.request("GET", "/v1/node", token).status()))
                 .containsExactly(401, 200, 401);
-        assertThat(new String(MetadataCodec.encode(api.store.agreed()), ISO_8859_1))
+        assertThat(new String(MetadataCodec.encode(api.store.metadata()), ISO_8859_1))
                 .contains("$2a$")
-                .doesNotContain(next.substring(next.length() - 20));
+                .doesNotContain(newToken.substring(newToken.length() - 20));
         assertThat(api.request("GET", "/v1/tokens", admin).text())
                 .contains("read:*")
                 .doesNotContain("$2a$");
     }
 
     @Test
-    void anAdminAlwaysRemainsAndAnonymousMayBeOne() {
+    void atLeastOneAdminIsRequiredAndMayBeAnonymous() {
         assertProblem(
                 api.put("/v1/tokens/r", "{\"roles\":[\"read\"]}"), 409, "conflict", "admin:*");
-        create("anonymous", "admin");
-        String admin = create("root", "admin");
+        createToken("anonymous", "admin");
+        String admin = createToken("root", "admin");
         assertProblem(
                 api.put("/v1/tokens/root", "{\"roles\":[\"admin\"]}"), 409, "conflict", "taken");
         assertProblem(
@@ -154,23 +162,25 @@ class AccessTest {
 
         assertThat(api.request("DELETE", "/v1/tokens/anonymous").status()).isEqualTo(204);
 
-        assertThat(api.request("GET", "/v1/node").given("WWW-Authenticate")).startsWith("Bearer");
+        assertThat(api.request("GET", "/v1/node").requiredHeader("WWW-Authenticate"))
+                .startsWith("Bearer");
         assertProblem(api.request("DELETE", "/v1/tokens/root", admin), 409, "conflict", "admin:*");
     }
 
     @Test
-    void aLoginThatAProxyPassesOnCountsAsNoToken() {
+    void basicCredentialsFromProxyAreIgnored() {
         String basic = "Authorization: Basic YW5uOnNlY3JldA==";
-        String admin = create("root", "admin");
+        String admin = createToken("root", "admin");
         assertProblem(api.request("GET", "/v1/node", basic), 401, "unauthorized", "requires");
-        create("anonymous", "read", admin);
+        createToken("anonymous", "read", admin);
         assertThat(api.request("GET", "/v1/caller", basic).text()).contains("anonymous");
     }
 
-    private String rotate(String name, String by) {
-        RawClient.Response made = api.request("POST", "/v1/tokens/" + name + "/rotate", by);
-        assertThat(made.json().path("name").asText()).as(made.text()).isEqualTo(name);
-        return "Authorization: Bearer " + made.json().path("token").asText();
+    private String rotate(String name, String authorization) {
+        RawClient.Response response =
+                api.request("POST", "/v1/tokens/" + name + "/rotate", authorization);
+        assertThat(response.json().path("name").asText()).as(response.text()).isEqualTo(name);
+        return "Authorization: Bearer " + response.json().path("token").asText();
     }
 
     private List<Integer> statuses(String... tokens) {
@@ -180,8 +190,8 @@ class AccessTest {
     }
 
     @Test
-    void theOnlyAdminRotatesItsTokenAndBothWorkUntilThePreviousIsRevoked() {
-        String first = create("ops", "admin");
+    void oldAndNewTokensWorkAfterRotationUntilOldOneIsRevoked() {
+        String first = createToken("ops", "admin");
         String second = rotate("ops", first);
         assertThat(statuses(first, second)).containsExactly(200, 200);
         assertThat(api.request("GET", "/v1/caller", second).text())
@@ -210,29 +220,29 @@ class AccessTest {
 
     @Test
     void revokingANameRevokesAllItsTokens() {
-        String admin = create("root", "admin");
-        String first = create("shop", "read", admin);
+        String admin = createToken("root", "admin");
+        String first = createToken("shop", "read", admin);
         String second = rotate("shop", admin);
         assertThat(api.request("DELETE", "/v1/tokens/shop", admin).status()).isEqualTo(204);
         assertThat(statuses(first, second)).containsExactly(401, 401);
     }
 
     @Test
-    void aRotationAtANodeThatMissedARevocationLeavesNoToken() {
-        String admin = create("root", "admin");
-        create("shop", "read", admin);
-        api.store.missNews(new Command.RevokeCredential("shop"));
+    void rotatingRevokedTokenOnStaleNodeFailsAndCreatesNoToken() {
+        String admin = createToken("root", "admin");
+        createToken("shop", "read", admin);
+        api.store.commitWithoutNotifying(new Command.RevokeCredential("shop"));
         assertProblem(
                 api.request("POST", "/v1/tokens/shop/rotate", admin), 409, "conflict", "revoked");
-        assertThat(api.store.agreed().credentials()).containsOnlyKeys("root");
+        assertThat(api.store.metadata().credentials()).containsOnlyKeys("root");
     }
 
     @Test
-    void aNameThatCannotBeRotatedIsRejectedWithTheReason() {
-        String admin = create("root", "admin");
-        create("anonymous", "read", admin);
-        create("a".repeat(54), "read", admin);
-        create("a".repeat(55), "read", admin);
+    void rotationIsRejectedForOverlongAnonymousOrUnknownName() {
+        String admin = createToken("root", "admin");
+        createToken("anonymous", "read", admin);
+        createToken("a".repeat(54), "read", admin);
+        createToken("a".repeat(55), "read", admin);
         rotate("a".repeat(54), admin);
         assertProblem(
                 api.request("POST", "/v1/tokens/" + "a".repeat(55) + "/rotate", admin),
@@ -252,26 +262,27 @@ class AccessTest {
     }
 
     @Test
-    void wrongTokensAreAnsweredEverMoreSlowly() {
-        create("root", "admin");
-        long begun = System.nanoTime();
+    void invalidTokensAreRejectedWithIncreasingDelay() {
+        createToken("root", "admin");
+        long startNanos = System.nanoTime();
         for (int i = 0; i < 4; i++) {
             assertThat(api.put("/v1/kv/b/k", "v", "Authorization: Bearer guess").status())
                     .isEqualTo(401);
         }
-        assertThat(Duration.ofNanos(System.nanoTime() - begun).toMillis())
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos).toMillis())
                 .isGreaterThanOrEqualTo(15 * Authentication.FIRST_DELAY_MILLIS);
     }
 
     @Test
-    void anAddressThatKeepsGuessingASecretIsNotHashedFor() {
-        String wrong = create("root", "admin").replaceFirst(".{8}$", "AAAAAAAA");
+    void repeatedTokenGuessesFromOneAddressAreThrottled() {
+        String wrongToken = createToken("root", "admin").replaceFirst(".{8}$", "AAAAAAAA");
         List<Integer> statuses = new ArrayList<>();
         try (ExecutorService guessers = Executors.newVirtualThreadPerTaskExecutor()) {
             IntStream.range(0, 40)
                     .mapToObj(_ ->
                             CompletableFuture.supplyAsync(
-                                    () -> api.request("GET", "/v1/node", wrong).status(), guessers))
+                                    () -> api.request("GET", "/v1/node", wrongToken).status(),
+                                    guessers))
                     .toList()
                     .forEach(status -> statuses.add(status.join()));
         }
@@ -280,7 +291,7 @@ class AccessTest {
     }
 
     @Test
-    void aCertificateThatNoClientCouldShowGetsNoRole() {
+    void certificateCredentialIsRejectedWithoutClientCa() {
         assertProblem(
                 api.put("/v1/tokens/ops", "{\"roles\":[\"admin\"],\"certificate\":true}"),
                 409,
@@ -290,17 +301,17 @@ class AccessTest {
     }
 
     @Test
-    void aRootTokenClosesTheNodeFromTheStartAndNoTokenIsMadeDuringAnUpgrade(@TempDir Path directory)
+    void rootTokenEnablesAuthenticationAndTokenCreationWaitsForUpgrade(@TempDir Path directory)
             throws IOException {
         String token = "r".repeat(Secrets.MIN_LENGTH);
         Path file = Files.writeString(directory.resolve("token"), "\uFEFF" + token + "\r\n");
-        try (ApiServer closed =
+        try (ApiServer secured =
                 new ApiServer(
                         ApiServer.limits(1 << 20),
                         new AccessPolicy(Secrets.read(file), false, false))) {
-            assertThat(closed.request("GET", "/v1/node").status()).isEqualTo(401);
+            assertThat(secured.request("GET", "/v1/node").status()).isEqualTo(401);
             assertProblem(
-                    closed.put(
+                    secured.put(
                             "/v1/tokens/a",
                             "{\"roles\":[\"admin\"]}",
                             "Authorization: bearer " + token,
@@ -322,16 +333,20 @@ class AccessTest {
         "Sec-Fetch-Site: same-origin, 202",
         "Sec-Fetch-Site: none, 202"
     })
-    void aPageOfAnotherOriginIsRejectedWithAndWithoutTokens(String header, int status) {
+    void crossOriginRequestIsRejectedWithAndWithoutTokens(String header, int status) {
         assertThat(api.request("POST", "/v1/anti-entropy", header).status()).isEqualTo(status);
         assertThat(
-                        api.request("POST", "/v1/anti-entropy", header, create("root", "admin"))
+                        api.request(
+                                        "POST",
+                                        "/v1/anti-entropy",
+                                        header,
+                                        createToken("root", "admin"))
                                 .status())
                 .isEqualTo(status);
     }
 
     @Test
-    void aNameThatWasTurnedToLoopbackIsRejected() {
+    void publicHostNameIsRejectedToPreventDnsRebinding() {
         try (ApiServer dev =
                         new ApiServer(
                                 ApiServer.limits(1 << 20),

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 /** Many clients that ask at the same moment. */
 class BurstTest {
 
-    private static final int CLIENTS = 3 * LoadShedder.PER_TURN;
+    private static final int CLIENTS = 3 * LoadShedder.MAX_STARTS_PER_ITERATION;
 
     /**
      * All of them fit into what bodies may take at once, but not if those of a burst before stay.
@@ -35,7 +35,7 @@ class BurstTest {
         List<RawClient> clients = Stream.generate(api::client).limit(CLIENTS).toList();
         try {
             clients.forEach(client -> client.request("GET", "/v1/node"));
-            String rest =
+            String requestSuffix =
                     String.format(
                             Locale.ROOT,
                             " HTTP/1.1\r\nHost: localhost\r\n%sContent-Length: %d\r\n\r\n%s",
@@ -44,7 +44,7 @@ class BurstTest {
                             body);
             synchronized (api.store) { // the loop waits at the first request
                 for (int i = 0; i < CLIENTS; i++) {
-                    clients.get(i).send(method + " /v1/kv/b/k" + i + rest);
+                    clients.get(i).send(method + " /v1/kv/b/k" + i + requestSuffix);
                 }
             }
             List<RawClient.Response> responses = new ArrayList<>();
@@ -56,14 +56,14 @@ class BurstTest {
     }
 
     @Test
-    void everyoneIsServedThoughNotInTheSameTurn() {
+    void burstLargerThanOneIterationIsFullyServed() {
         assertThat(burst("GET", "", "")).allMatch(response -> response.status() == 404);
         assertThat(burst("DELETE", "", "")).allMatch(response -> response.status() == 204);
     }
 
     @Test
-    void whoMeetsAFaultOfTheNodeInALaterTurnIsToldSo() {
-        api.store.brokenGet = LoadShedder.PER_TURN + 30;
+    void exceptionInQueuedRequestFailsOnlyThatRequest() {
+        api.store.failingGetNumber = LoadShedder.MAX_STARTS_PER_ITERATION + 30;
         assertThat(burst("GET", "", ""))
                 .extracting(RawClient.Response::status)
                 .containsOnly(404, 500)
@@ -71,29 +71,30 @@ class BurstTest {
     }
 
     @Test
-    void theBodyOfAWriteThatTheNodeFailsOnCountsNoMore() {
-        api.store.breaksPuts = true;
+    void failedWriteReleasesItsBodyQuota() {
+        api.store.throwsOnPut = true;
         // Nobody is shed for having waited, however long it takes to log so many failures.
-        String patient = "Coterie-Timeout-Ms: 60000\r\n";
+        String longTimeout = "Coterie-Timeout-Ms: 60000\r\n";
         for (int burst = 1; burst <= BURSTS; burst++) {
-            assertThat(burst("PUT", patient, BODY)).allMatch(response -> response.status() == 500);
+            assertThat(burst("PUT", longTimeout, BODY))
+                    .allMatch(response -> response.status() == 500);
         }
-        api.store.breaksPuts = false;
-        assertThat(burst("PUT", patient, BODY)).allMatch(response -> response.status() == 204);
+        api.store.throwsOnPut = false;
+        assertThat(burst("PUT", longTimeout, BODY)).allMatch(response -> response.status() == 204);
     }
 
     @Test
     @Timeout(60)
-    void nothingIsDoneForWhoHasGoneWhileWaiting() {
-        int fewest = CLIENTS;
+    void queuedRequestOfDisconnectedClientIsNotExecuted() {
+        int minWrites = CLIENTS;
         // When the loop sees that a client has gone is the kernel's matter, so it may be too late.
-        for (int burst = 1; burst <= 5 * BURSTS && fewest > CLIENTS / 2; burst++) {
-            int before = puts();
-            sendAndLeave();
+        for (int burst = 1; burst <= 5 * BURSTS && minWrites > CLIENTS / 2; burst++) {
+            int before = putCount();
+            sendAndDisconnect();
             assertThat(api.request("GET", "/v1/kv/b/after-them-all").status()).isEqualTo(404);
-            fewest = Math.min(fewest, puts() - before);
+            minWrites = Math.min(minWrites, putCount() - before);
         }
-        assertThat(fewest).isBetween(1, CLIENTS / 2);
+        assertThat(minWrites).isBetween(1, CLIENTS / 2);
         while (!metrics().contains("coterie_http_requests_running 1.0")) {
             // Answers that come from the store are on their way to nobody still.
             Thread.onSpinWait();
@@ -104,13 +105,13 @@ class BurstTest {
         return api.request("GET", "/metrics").text();
     }
 
-    private int puts() {
+    private int putCount() {
         synchronized (api.store) {
             return api.store.puts.size();
         }
     }
 
-    private void sendAndLeave() {
+    private void sendAndDisconnect() {
         List<RawClient> clients = Stream.generate(api::client).limit(CLIENTS).toList();
         clients.forEach(client -> client.request("GET", "/v1/node"));
         synchronized (api.store) { // the loop waits at the first request
@@ -123,17 +124,17 @@ class BurstTest {
     }
 
     @Test
-    void whoHasNoTimeToWaitIsToldSoAndNothingIsDoneForHim() {
-        api.store.writeNanos = 1_000_000;
+    void queuedRequestWithShortTimeoutIsShedWith429() {
+        api.store.writeDelayNanos = 1_000_000;
         int shedSoFar = 0;
         for (int burst = 1; burst <= BURSTS; burst++) {
             List<RawClient.Response> responses = burst("PUT", "Coterie-Timeout-Ms: 1\r\n", BODY);
             List<RawClient.Response> shed =
                     responses.stream().filter(response -> response.status() == 429).toList();
-            assertThat(shed).hasSizeBetween(1, CLIENTS - LoadShedder.PER_TURN);
+            assertThat(shed).hasSizeBetween(1, CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION);
             shed.forEach(
                     response -> assertProblem(response, 429, "overloaded", "nothing was done"));
-            assertThat(shed.getFirst().given("Retry-After")).isEqualTo("1");
+            assertThat(shed.getFirst().requiredHeader("Retry-After")).isEqualTo("1");
             shedSoFar += shed.size();
             assertThat(metrics()).contains("coterie_http_shed_total " + shedSoFar + ".0");
         }

@@ -22,25 +22,25 @@ import org.junit.jupiter.api.Test;
 /** How a connection bears clients that are quicker than their answers, and slower. */
 class ConnectionsTest {
 
-    private static final int MANY = 5_000;
-    private static final long FULL_MILLIS = 1_000;
+    private static final int PIPELINED_REQUESTS = 5_000;
+    private static final long WRITE_STALL_MILLIS = 1_000;
 
     @AutoClose private final ApiServer api = new ApiServer(3);
 
     @Test
-    void aClientMayBeAsFarAheadAsItLikes() {
+    void thousandsOfPipelinedRequestsAreAllServed() {
         String request = "GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n";
         try (RawClient client = api.client()) {
-            var _ = Thread.ofVirtual().start(() -> client.send(request.repeat(MANY)));
-            for (int i = 0; i < MANY; i++) {
+            var _ = Thread.ofVirtual().start(() -> client.send(request.repeat(PIPELINED_REQUESTS)));
+            for (int i = 0; i < PIPELINED_REQUESTS; i++) {
                 assertThat(client.receive().status()).isEqualTo(200);
             }
         }
     }
 
     @Test
-    void aConnectionIsReadAheadOnlySoFar() throws IOException {
-        api.store.silent = true;
+    void readAheadIsBoundedWhileResponseIsPending() throws IOException {
+        api.store.dropsResponses = true;
         String target = "/v1/kv/b/" + "k".repeat(300);
         byte[] requests =
                 ("GET " + target + " HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -52,12 +52,12 @@ class ConnectionsTest {
                 Selector selector = Selector.open()) {
             client.configureBlocking(false);
             client.register(selector, SelectionKey.OP_WRITE);
-            ByteBuffer next = ByteBuffer.wrap(requests);
+            ByteBuffer buffer = ByteBuffer.wrap(requests);
             // Until the sockets between the two are full, since nobody reads on.
             while (api.bytesRead.sum() < 64L * HttpEdge.READ_AHEAD_BYTES
-                    && selector.select(FULL_MILLIS) > 0) {
+                    && selector.select(WRITE_STALL_MILLIS) > 0) {
                 selector.selectedKeys().clear();
-                client.write(next.hasRemaining() ? next : next.rewind());
+                client.write(buffer.hasRemaining() ? buffer : buffer.rewind());
             }
         }
         assertThat(api.bytesRead.sum()).isPositive().isLessThan(2L * HttpEdge.READ_AHEAD_BYTES);
@@ -65,8 +65,8 @@ class ConnectionsTest {
 
     /** A connection is silent where no write ends, so a long answer must not be a single one. */
     @Test
-    void aLongAnswerLeavesInPieces() {
-        byte[] value = new byte[3 * HttpExchange.PIECE_BYTES + 1];
+    void largeResponseIsWrittenInChunks() {
+        byte[] value = new byte[3 * HttpExchange.CHUNK_BYTES + 1];
         for (int i = 0; i < value.length; i++) {
             value[i] = (byte) ((i * 31) >>> 8);
         }
@@ -81,6 +81,6 @@ class ConnectionsTest {
                         TimeUnit.SECONDS.toNanos(5)),
                 _ -> {});
         assertThat(api.request("GET", "/v1/kv/b/k").body()).isEqualTo(value);
-        assertThat(api.longestWrite.get()).isEqualTo(HttpExchange.PIECE_BYTES);
+        assertThat(api.largestWriteBytes.get()).isEqualTo(HttpExchange.CHUNK_BYTES);
     }
 }

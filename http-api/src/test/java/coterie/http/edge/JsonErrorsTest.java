@@ -25,7 +25,7 @@ class JsonErrorsTest {
             RequestRejectedException rejection =
                     catchThrowableOfType(
                             RequestRejectedException.class,
-                            () -> Json.object(text.getBytes(UTF_8)));
+                            () -> Json.parseObject(text.getBytes(UTF_8)));
             assertThat(rejection.problem().detail())
                     .matches("the body is not JSON: .{10,}")
                     .doesNotContain("`", "Feature");

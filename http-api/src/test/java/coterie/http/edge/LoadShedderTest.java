@@ -25,35 +25,36 @@ class LoadShedderTest {
 
     private static final long TIMEOUT = 1_000;
 
-    private final Queue<Runnable> endOfTurn = new ArrayDeque<>();
-    private final Queue<Runnable> nextTurn = new ArrayDeque<>();
-    private final List<Integer> begun = new ArrayList<>();
-    private final List<Long> left = new ArrayList<>();
+    private final Queue<Runnable> endOfIteration = new ArrayDeque<>();
+    private final Queue<Runnable> nextIteration = new ArrayDeque<>();
+    private final List<Integer> started = new ArrayList<>();
+    private final List<Long> remainingTimeouts = new ArrayList<>();
     private final List<Integer> shed = new ArrayList<>();
     private long now = 5_000;
-    private final LoadShedder shedder = new LoadShedder(endOfTurn::add, nextTurn::add, () -> now);
+    private final LoadShedder shedder =
+            new LoadShedder(endOfIteration::add, nextIteration::add, () -> now);
 
-    private void enter(int request) {
-        shedder.enter(
+    private void admit(int request) {
+        shedder.admit(
                 TIMEOUT,
                 timeLeft -> {
-                    begun.add(request);
-                    left.add(timeLeft);
+                    started.add(request);
+                    remainingTimeouts.add(timeLeft);
                 },
                 () -> shed.add(request));
     }
 
-    private void enter(int from, int to) {
-        IntStream.range(from, to).forEach(this::enter);
+    private void admit(int from, int to) {
+        IntStream.range(from, to).forEach(this::admit);
     }
 
     /** The loop has dealt with what it had read, and goes on to the next turn. */
-    private void turn() {
-        List<Runnable> next = new ArrayList<>(nextTurn);
-        nextTurn.clear();
+    private void runIteration() {
+        List<Runnable> next = new ArrayList<>(nextIteration);
+        nextIteration.clear();
         next.forEach(Runnable::run);
-        while (!endOfTurn.isEmpty()) {
-            endOfTurn.remove().run();
+        while (!endOfIteration.isEmpty()) {
+            endOfIteration.remove().run();
         }
     }
 
@@ -62,123 +63,137 @@ class LoadShedderTest {
     }
 
     @Test
-    void whatATurnCanBearBeginsAtOnceWithAllOfItsTime() {
-        enter(0, LoadShedder.PER_TURN);
-        assertThat(begun).isEqualTo(range(0, LoadShedder.PER_TURN));
-        assertThat(left).containsOnly(TIMEOUT);
-        assertThat(endOfTurn).hasSize(1);
-        turn();
-        assertThat(nextTurn).isEmpty();
-        enter(-1);
-        assertThat(begun).endsWith(-1);
+    void requestsWithinLimitStartImmediatelyWithFullTimeout() {
+        admit(0, LoadShedder.MAX_STARTS_PER_ITERATION);
+        assertThat(started).isEqualTo(range(0, LoadShedder.MAX_STARTS_PER_ITERATION));
+        assertThat(remainingTimeouts).containsOnly(TIMEOUT);
+        assertThat(endOfIteration).hasSize(1);
+        runIteration();
+        assertThat(nextIteration).isEmpty();
+        admit(-1);
+        assertThat(started).endsWith(-1);
     }
 
     @Test
-    void theOthersBeginInLaterTurnsInOrderWithTheTimeThatIsLeft() {
-        enter(0, 2 * LoadShedder.PER_TURN + 1);
+    void excessRequestsStartLaterInOrderWithRemainingTimeout() {
+        admit(0, 2 * LoadShedder.MAX_STARTS_PER_ITERATION + 1);
         now += TIMEOUT / 10;
-        turn();
-        assertThat(begun).hasSize(LoadShedder.PER_TURN);
-        turn();
-        assertThat(begun).isEqualTo(range(0, 2 * LoadShedder.PER_TURN));
-        assertThat(left.subList(LoadShedder.PER_TURN, 2 * LoadShedder.PER_TURN))
+        runIteration();
+        assertThat(started).hasSize(LoadShedder.MAX_STARTS_PER_ITERATION);
+        runIteration();
+        assertThat(started).isEqualTo(range(0, 2 * LoadShedder.MAX_STARTS_PER_ITERATION));
+        assertThat(
+                        remainingTimeouts.subList(
+                                LoadShedder.MAX_STARTS_PER_ITERATION,
+                                2 * LoadShedder.MAX_STARTS_PER_ITERATION))
                 .containsOnly(TIMEOUT - TIMEOUT / 10);
-        turn();
-        assertThat(begun).isEqualTo(range(0, 2 * LoadShedder.PER_TURN + 1));
-        assertThat(nextTurn).isEmpty();
+        runIteration();
+        assertThat(started).isEqualTo(range(0, 2 * LoadShedder.MAX_STARTS_PER_ITERATION + 1));
+        assertThat(nextIteration).isEmpty();
         assertThat(shed).isEmpty();
     }
 
     @Test
-    void whoComesLaterDoesNotOvertakeThoseWhoWait() {
-        enter(0, LoadShedder.PER_TURN + 1);
-        turn();
-        enter(-1);
-        assertThat(begun).hasSize(LoadShedder.PER_TURN);
-        turn();
-        assertThat(begun).endsWith(LoadShedder.PER_TURN, -1);
+    void newRequestDoesNotOvertakeQueuedRequests() {
+        admit(0, LoadShedder.MAX_STARTS_PER_ITERATION + 1);
+        runIteration();
+        admit(-1);
+        assertThat(started).hasSize(LoadShedder.MAX_STARTS_PER_ITERATION);
+        runIteration();
+        assertThat(started).endsWith(LoadShedder.MAX_STARTS_PER_ITERATION, -1);
     }
 
     @Test
-    void whoHasWaitedTooLongIsShedAndTakesNobodysPlace() {
-        enter(0, 2 * LoadShedder.PER_TURN);
-        now += TIMEOUT / LoadShedder.WAITING_PART + 1;
-        turn();
-        enter(1_000, 1_010);
-        turn();
-        assertThat(shed).isEqualTo(range(LoadShedder.PER_TURN, 2 * LoadShedder.PER_TURN));
-        assertThat(begun).hasSize(LoadShedder.PER_TURN + 10).endsWith(1_009);
+    void overdueRequestIsShedWithoutUsingTheStartLimit() {
+        admit(0, 2 * LoadShedder.MAX_STARTS_PER_ITERATION);
+        now += TIMEOUT / LoadShedder.MAX_WAIT_DIVISOR + 1;
+        runIteration();
+        admit(1_000, 1_010);
+        runIteration();
+        assertThat(shed)
+                .isEqualTo(
+                        range(
+                                LoadShedder.MAX_STARTS_PER_ITERATION,
+                                2 * LoadShedder.MAX_STARTS_PER_ITERATION));
+        assertThat(started).hasSize(LoadShedder.MAX_STARTS_PER_ITERATION + 10).endsWith(1_009);
     }
 
     @Test
-    void noMoreThanSoManyWait() {
-        enter(0, LoadShedder.PER_TURN + LoadShedder.MAX_WAITING);
+    void requestIsShedWhenQueueIsFull() {
+        admit(0, LoadShedder.MAX_STARTS_PER_ITERATION + LoadShedder.MAX_WAITING);
         assertThat(shed).isEmpty();
-        enter(-1);
+        admit(-1);
         assertThat(shed).containsExactly(-1);
-        for (int turns = 0; turns <= LoadShedder.MAX_WAITING / LoadShedder.PER_TURN; turns++) {
-            turn();
+        for (int iterations = 0;
+                iterations <= LoadShedder.MAX_WAITING / LoadShedder.MAX_STARTS_PER_ITERATION;
+                iterations++) {
+            runIteration();
         }
-        assertThat(begun).isEqualTo(range(0, LoadShedder.PER_TURN + LoadShedder.MAX_WAITING));
+        assertThat(started)
+                .isEqualTo(
+                        range(0, LoadShedder.MAX_STARTS_PER_ITERATION + LoadShedder.MAX_WAITING));
     }
 
     @Test
-    void aRequestThatFailsHoldsUpNobody() {
-        enter(0, LoadShedder.PER_TURN);
-        shedder.enter(
+    void throwingRequestDoesNotBlockTheQueue() {
+        admit(0, LoadShedder.MAX_STARTS_PER_ITERATION);
+        shedder.admit(
                 TIMEOUT,
                 _ -> {
                     throw new IllegalStateException("on purpose");
                 },
                 () -> shed.add(-1));
-        enter(-2);
-        turn();
-        assertThatIllegalStateException().isThrownBy(this::turn);
-        turn();
-        assertThat(begun).endsWith(-2);
+        admit(-2);
+        runIteration();
+        assertThatIllegalStateException().isThrownBy(this::runIteration);
+        runIteration();
+        assertThat(started).endsWith(-2);
         assertThat(shed).isEmpty();
     }
 
     /** What was read is dealt with, and read again, between any two turns. */
     @Test
-    void onALoopOfNettyNoMoreBeginInATurnEither() throws Exception {
+    void limitPerIterationHoldsOnNettyEventLoop() throws Exception {
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         try {
             EventLoop loop = group.next();
-            int requests = 3 * LoadShedder.PER_TURN;
-            int[] turns = new int[1];
-            List<Integer> turnOfEach = new CopyOnWriteArrayList<>();
-            CountDownLatch all = new CountDownLatch(requests);
+            int requests = 3 * LoadShedder.MAX_STARTS_PER_ITERATION;
+            int[] iterations = new int[1];
+            List<Integer> startIterations = new CopyOnWriteArrayList<>();
+            CountDownLatch allStarted = new CountDownLatch(requests);
             loop.execute(() -> {
-                countTurns(loop, turns, all);
-                LoadShedder real = LoadShedder.of(loop);
+                countIterations(loop, iterations, allStarted);
+                LoadShedder nettyShedder = LoadShedder.of(loop);
                 for (int i = 0; i < requests; i++) {
-                    real.enter(
+                    nettyShedder.admit(
                             TimeUnit.MINUTES.toNanos(10),
                             _ -> {
-                                turnOfEach.add(turns[0]);
-                                all.countDown();
+                                startIterations.add(iterations[0]);
+                                allStarted.countDown();
                             },
                             () -> {});
                 }
             });
-            assertThat(all.await(60, TimeUnit.SECONDS)).isTrue();
-            Map<Integer, Long> begunIn =
-                    turnOfEach.stream().collect(Collectors.groupingBy(turn -> turn, counting()));
-            assertThat(begunIn.values()).allMatch(begun -> begun == LoadShedder.PER_TURN);
+            assertThat(allStarted.await(60, TimeUnit.SECONDS)).isTrue();
+            Map<Integer, Long> startsByIteration =
+                    startIterations.stream()
+                            .collect(Collectors.groupingBy(iteration -> iteration, counting()));
+            assertThat(startsByIteration.values())
+                    .allMatch(started -> started == LoadShedder.MAX_STARTS_PER_ITERATION);
         } finally {
             group.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
         }
     }
 
     /** A timer that is due at once fires in the next turn, and so counts them. */
-    private static void countTurns(EventLoop loop, int[] turns, CountDownLatch until) {
+    private static void countIterations(
+            EventLoop loop, int[] iterations, CountDownLatch allStarted) {
         var _ =
                 loop.schedule(
                         () -> {
-                            turns[0]++;
-                            if (until.getCount() > 0) {
-                                countTurns(loop, turns, until);
+                            iterations[0]++;
+                            if (allStarted.getCount() > 0) {
+                                countIterations(loop, iterations, allStarted);
                             }
                         },
                         1,
@@ -186,8 +201,8 @@ class LoadShedderTest {
     }
 
     @Test
-    void aRequestThatBeginsMayLetAnotherOneIn() {
-        shedder.enter(TIMEOUT, _ -> enter(2), () -> shed.add(1));
-        assertThat(begun).containsExactly(2);
+    void startingRequestMayAdmitAnotherRequest() {
+        shedder.admit(TIMEOUT, _ -> admit(2), () -> shed.add(1));
+        assertThat(started).containsExactly(2);
     }
 }

@@ -14,7 +14,7 @@ class RouterBuilderTest {
     @AutoClose private final ApiServer api = new ApiServer(3);
 
     @Test
-    void aKeyMayLookLikeAnotherPathOrBeNoText() {
+    void keyMayContainPathSyntaxOrArbitraryBytes() {
         for (String key :
                 new String[] {
                     "/",
@@ -44,7 +44,7 @@ class RouterBuilderTest {
     }
 
     @Test
-    void whatIsNotExactlyAPathIsNotThere() {
+    void inexactPathReturns404() {
         for (String target :
                 new String[] {
                     "/v1/kv",
@@ -67,14 +67,14 @@ class RouterBuilderTest {
     }
 
     @Test
-    void aTargetInAbsoluteFormCountsByItsPath() {
+    void absoluteTargetIsRoutedByItsPath() {
         assertThat(api.put("http://elsewhere:1/v1/kv/b/k", "x").status()).isEqualTo(204);
         assertThat(api.request("GET", "/v1/kv/b/k?").text()).isEqualTo("x");
         assertThat(api.request("GET", "http://elsewhere/v1/node").status()).isEqualTo(200);
     }
 
     @Test
-    void aRequestMustNameAHost() {
+    void http11RequestRequiresValidHostHeader() {
         try (RawClient client = api.client()) {
             client.send("GET /v1/node HTTP/1.1\r\n\r\n");
             assertProblem(client.receive(), 400, "bad-request", "Host header is missing");

@@ -26,7 +26,7 @@ class StandardClientsTest {
     @AutoClose private final ApiServer api = new ApiServer(3, strong);
 
     @Test
-    void aPlusIsASpaceInAQueryAndAPlusInAPath() {
+    void plusMeansSpaceInQueryButNotInPath() {
         for (String bucket : List.of("/v1/kv/b", "/v1/strong/b")) {
             for (String key : List.of("a%20a", "a%20b", "a+c")) {
                 api.put(bucket + "/" + key, "x");
@@ -47,7 +47,7 @@ class StandardClientsTest {
     }
 
     @Test
-    void noOtherOriginCanEmbedAValue() {
+    void valueResponsesForbidCrossOriginEmbedding() {
         for (String key :
                 List.of("/v1/kv/b/one", "/v1/strong/b/one", "/v1/kv/b/two", "/v1/kv/b/two")) {
             api.put(key, "run()", "Content-Type: text/javascript");
@@ -60,14 +60,17 @@ class StandardClientsTest {
     @Test
     void aMisspeltHeaderIsNamedInEveryResponseAndLoggedOnce() {
         List<ILoggingEvent> log =
-                logOf(() -> {
+                captureLog(() -> {
                     RawClient.Response put = api.put("/v1/kv/b/k", "x", "Coterie-Qourum: strict");
                     assertThat(put.status()).isEqualTo(204);
                     assertThat(put.header("Coterie-Ignored")).isEqualTo("Coterie-Qourum");
-                    assertThat(ignored("coterie-qourum: strict")).isEqualTo("coterie-qourum");
+                    assertThat(reportedIgnoredHeaders("coterie-qourum: strict"))
+                            .isEqualTo("coterie-qourum");
                 });
         assertThat(log).singleElement().asString().contains("'coterie-qourum'", "'coterie-quorum'");
-        assertThat(ignored("Coterie_R: 1", "X-Coterie-R: 1", "X-Other: 1", "coterie-r: 1"))
+        assertThat(
+                        reportedIgnoredHeaders(
+                                "Coterie_R: 1", "X-Coterie-R: 1", "X-Other: 1", "coterie-r: 1"))
                 .isEqualTo("Coterie_R, X-Coterie-R");
     }
 
@@ -75,7 +78,7 @@ class StandardClientsTest {
     void noDocumentedRequestHeaderIsReportedAsUnknown() {
         String[] documented =
                 ManualPage.named("http-api").rows("## Request headers").stream()
-                        .flatMap(row -> ManualPage.code(row.getFirst()).stream())
+                        .flatMap(row -> ManualPage.codeSpans(row.getFirst()).stream())
                         .filter(name -> name.startsWith("Coterie-"))
                         .map(name -> name + ": 1")
                         .toArray(String[]::new);
@@ -84,26 +87,26 @@ class StandardClientsTest {
     }
 
     @Test
-    void unknownHeadersFillNeitherTheResponseNorTheLog() {
-        String[] many =
+    void reportingOfUnknownHeadersIsBoundedInResponseAndLog() {
+        String[] unknownHeaders =
                 IntStream.range(0, UnknownHeaders.MAX_LOGGED + 1)
                         .mapToObj(i -> "Coterie-" + i + "x".repeat(100) + ": 1")
                         .toArray(String[]::new);
         List<ILoggingEvent> log =
-                logOf(() -> {
-                    assertThat(ignored(many).split(", "))
-                            .hasSize(UnknownHeaders.MAX_NAMED)
+                captureLog(() -> {
+                    assertThat(reportedIgnoredHeaders(unknownHeaders).split(", "))
+                            .hasSize(UnknownHeaders.MAX_REPORTED)
                             .allMatch(name -> name.length() == UnknownHeaders.MAX_NAME_LENGTH);
-                    List.of(many).forEach(this::ignored);
+                    List.of(unknownHeaders).forEach(this::reportedIgnoredHeaders);
                 });
         assertThat(log).hasSize(UnknownHeaders.MAX_LOGGED);
     }
 
-    private String ignored(String... headers) {
-        return api.request("GET", "/v1/kv/b/missing", headers).given("Coterie-Ignored");
+    private String reportedIgnoredHeaders(String... headers) {
+        return api.request("GET", "/v1/kv/b/missing", headers).requiredHeader("Coterie-Ignored");
     }
 
-    private static List<ILoggingEvent> logOf(Runnable requests) {
+    private static List<ILoggingEvent> captureLog(Runnable requests) {
         Logger logger = (Logger) LoggerFactory.getLogger(UnknownHeaders.class);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
@@ -117,7 +120,7 @@ class StandardClientsTest {
     }
 
     @Test
-    void aTagThatAProxyWeakenedStillNamesItsVersion() {
+    void ifMatchAcceptsEntityTagWeakenedByProxy() {
         String key = "/v1/strong/b/k";
         assertThat(api.put(key, "1").header("Coterie-Version")).isEqualTo("c0ffee-1");
         assertThat(api.request("GET", key).header("Coterie-Version")).isEqualTo("c0ffee-1");
@@ -126,13 +129,13 @@ class StandardClientsTest {
     }
 
     @Test
-    void anOldProposerThatFailsIfMatchAnyIsNotReportedAsAMissingKey() {
-        strong.next = new StrongOutcome.ConditionFailed(new Version(1, 1));
+    void ifMatchWildcardRejectedByOldNodeReturns409() {
+        strong.nextOutcome = new StrongOutcome.ConditionFailed(new Version(1, 1));
         assertProblem(api.put("/v1/strong/b/k", "1", "If-Match: *"), 409, "conflict", "0.2.0");
     }
 
     @Test
-    void theConsoleWorksWhereAProxyChangedTheHostAndOtherPagesLearnWhyTheyDoNot() {
+    void hostRewrittenByProxyAllowsConsoleButRejectsOtherOrigins() {
         String origin = "Origin: http://kv.example";
         assertThat(api.request("GET", "/console/main.js", origin).status()).isEqualTo(200);
         assertThat(api.put("/v1/kv/b/k", "x", origin, "Coterie-Console: 1").status())
@@ -156,7 +159,7 @@ class StandardClientsTest {
     }
 
     @Test
-    void siblingsHaveARouteWithOneStatusAndOneType() {
+    void siblingsRouteReturns200ForOneOrManyValues() {
         assertThat(api.request("GET", "/v1/siblings/b/a/b").status()).isEqualTo(404);
         for (int count = 1; count <= 2; count++) {
             api.put("/v1/kv/b/a/b", "x");
@@ -167,7 +170,7 @@ class StandardClientsTest {
                             api.request(
                                             "GET",
                                             "/v1/siblings/b/a/b",
-                                            "If-None-Match: " + read.given("ETag"))
+                                            "If-None-Match: " + read.requiredHeader("ETag"))
                                     .status())
                     .isEqualTo(304);
         }

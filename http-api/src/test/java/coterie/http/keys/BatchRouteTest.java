@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class BatchRouteTest {
 
-    private static final String LINES = "Content-Type: application/x-ndjson";
+    private static final String NDJSON = "Content-Type: application/x-ndjson";
     private static final String JSON = "Content-Type: application/json";
 
     @AutoClose private final ApiServer api = server(10_000, 16 << 20);
@@ -50,8 +50,8 @@ class BatchRouteTest {
                 new AccessPolicy(Secrets.NONE, false, false));
     }
 
-    private static String op(String op, String key, String more) {
-        return ("{'op':'" + op + "','bucket':'b','key':'" + key + "'" + more + "}")
+    private static String op(String op, String key, String extraFields) {
+        return ("{'op':'" + op + "','bucket':'b','key':'" + key + "'" + extraFields + "}")
                 .replace('\'', '"');
     }
 
@@ -59,15 +59,15 @@ class BatchRouteTest {
         return IntStream.range(0, count).mapToObj(line).collect(Collectors.joining("\n"));
     }
 
-    private JsonNode results(List<String> requests, String... headers) {
-        List<String> all = new ArrayList<>(List.of(headers));
-        all.add(JSON);
+    private JsonNode sendBatch(List<String> requests, String... headers) {
+        List<String> allHeaders = new ArrayList<>(List.of(headers));
+        allHeaders.add(JSON);
         RawClient.Response response =
                 api.send(
                         "POST",
                         "/v1/batch",
                         "{\"requests\":[" + String.join(",", requests) + "]}",
-                        all.toArray(String[]::new));
+                        allHeaders.toArray(String[]::new));
         assertThat(response.status()).as(response.text()).isEqualTo(200);
         return response.json().get("results");
     }
@@ -76,11 +76,11 @@ class BatchRouteTest {
         return results.valueStream().map(result -> result.get("status").intValue()).toList();
     }
 
-    private static RawClient begin(ApiServer server, String body) {
+    private static RawClient startBatch(ApiServer server, String body) {
         return server.client()
                 .send(
                         "POST /v1/batch HTTP/1.1\r\nHost: x\r\n"
-                                + LINES
+                                + NDJSON
                                 + "\r\nContent-Length: "
                                 + body.length()
                                 + "\r\n\r\n"
@@ -89,13 +89,13 @@ class BatchRouteTest {
 
     /** Each look is a round trip, in which the event loop does what is waiting. */
     private static void await(ApiServer server, BooleanSupplier condition) {
-        for (int look = 0; look < 3 || !condition.getAsBoolean(); look++) {
-            assertThat(look).as("looks").isLessThan(20_000);
+        for (int poll = 0; poll < 3 || !condition.getAsBoolean(); poll++) {
+            assertThat(poll).as("looks").isLessThan(20_000);
             server.request("GET", "/health/live");
         }
     }
 
-    private static void awaitRelease(ApiServer server) {
+    private static void awaitQuotaRelease(ApiServer server) {
         await(
                 server,
                 () ->
@@ -105,9 +105,9 @@ class BatchRouteTest {
     }
 
     @Test
-    void eachRequestGetsTheResultThatItWouldGetAlone() {
+    void batchResultsMatchThoseOfIndividualRequests() {
         JsonNode results =
-                results(
+                sendBatch(
                         List.of(
                                 op("put", "ü 100%25", ",'json':{'a': 1.10}"),
                                 op("get", "ü 100%25", ""),
@@ -123,13 +123,13 @@ class BatchRouteTest {
                 .isEqualTo("{\"a\": 1.10}");
         assertThat(results.get(4).get("siblings")).hasSize(2);
         assertThat(results.get(6).get("context").asText())
-                .isEqualTo(api.request("GET", "/v1/kv/b/k").given("Coterie-Context"));
+                .isEqualTo(api.request("GET", "/v1/kv/b/k").requiredHeader("Coterie-Context"));
         assertThat(results.get(7).at("/problem/type").asText()).endsWith(":not-found");
 
         String context = results.get(1).get("context").asText();
         assertThat(
                         statuses(
-                                results(
+                                sendBatch(
                                         List.of(
                                                 op(
                                                         "put",
@@ -147,7 +147,7 @@ class BatchRouteTest {
     }
 
     @Test
-    void aResultIsOneLineWhateverItsValue() {
+    void ndjsonResultStaysOnOneLineWhenValueHasLineBreaks() {
         api.put("/v1/kv/b/k", "{\n}", JSON);
 
         RawClient.Response response =
@@ -159,9 +159,9 @@ class BatchRouteTest {
                                 + "\r\n\r\n"
                                 + op("get", "k", "")
                                 + op("get", "j", ""),
-                        LINES);
+                        NDJSON);
 
-        assertThat(response.given("Content-Type")).isEqualTo("application/x-ndjson");
+        assertThat(response.requiredHeader("Content-Type")).isEqualTo("application/x-ndjson");
         assertThat(response.text().lines())
                 .satisfiesExactly(
                         line -> assertThat(line).startsWith("{\"status\":204,"),
@@ -174,7 +174,7 @@ class BatchRouteTest {
         api.store.nextRead = Failure.Overloaded.OVERLOADED;
 
         JsonNode results =
-                results(
+                sendBatch(
                         List.of(
                                 op("get", "x".repeat(401), ""),
                                 op("get", "", ""),
@@ -202,27 +202,28 @@ class BatchRouteTest {
                     {'bucket':'b','key':'k'}               | line 2 lacks 'op'
                     []                                     | line 2 is '['
                     """)
-    void aMalformedLineIsNamedAndNothingIsDone(String line, String named) {
+    void malformedLineRejectsTheBatchWithItsLineNumber(String line, String expectedDetail) {
         String body = op("put", "k", ",'text':'v'") + "\n" + line.replace('\'', '"');
 
-        assertProblem(api.send("POST", "/v1/batch", body, LINES), 400, "bad-request", named);
+        assertProblem(
+                api.send("POST", "/v1/batch", body, NDJSON), 400, "bad-request", expectedDetail);
         assertThat(api.store.puts).isEmpty();
     }
 
     @Test
-    void aBatchOverItsLimitsOrWithHeadersOfOneKeyDoesNothing() {
+    void batchOverItsLimitsOrWithSingleKeyHeadersIsRejected() {
         String put = op("put", "k", ",'text':'v'");
         assertProblem(
-                api.send("POST", "/v1/batch", lines(1_001, _ -> put), LINES),
+                api.send("POST", "/v1/batch", lines(1_001, _ -> put), NDJSON),
                 413,
                 "value-too-large",
                 "1000 requests");
         assertProblem(
-                api.send("POST", "/v1/batch", put + " ".repeat(8 << 20), LINES),
+                api.send("POST", "/v1/batch", put + " ".repeat(8 << 20), NDJSON),
                 413,
                 "value-too-large",
                 "8388608");
-        assertProblem(api.send("POST", "/v1/batch", " ", LINES), 400, "bad-request", "no request");
+        assertProblem(api.send("POST", "/v1/batch", " ", NDJSON), 400, "bad-request", "no request");
         assertProblem(api.send("POST", "/v1/batch", put, JSON), 400, "bad-request", "x-ndjson");
         assertProblem(api.send("POST", "/v1/batch", put), 400, "bad-request", "Content-Type");
         for (String header :
@@ -233,28 +234,28 @@ class BatchRouteTest {
                         "Coterie-Fence",
                         "Coterie-R")) {
             assertProblem(
-                    api.send("POST", "/v1/batch", put, LINES, header + ": x"),
+                    api.send("POST", "/v1/batch", put, NDJSON, header + ": x"),
                     400,
                     "bad-request",
                     header);
         }
         assertThat(api.store.puts).isEmpty();
-        awaitRelease(api);
+        awaitQuotaRelease(api);
     }
 
     @Test
     void quorumHeadersApplyToEachRequest() {
-        List<String> both = List.of(op("put", "k", ",'text':'v'"), op("get", "k", ""));
+        List<String> putAndGet = List.of(op("put", "k", ",'text':'v'"), op("get", "k", ""));
 
-        assertThat(statuses(results(both, "Coterie-W: all", "Coterie-R: 4")))
+        assertThat(statuses(sendBatch(putAndGet, "Coterie-W: all", "Coterie-R: 4")))
                 .containsExactly(204, 400);
-        assertThat(api.store.puts.getFirst().w()).isEqualTo(ReplicaCount.Word.ALL);
+        assertThat(api.store.puts.getFirst().w()).isEqualTo(ReplicaCount.Symbolic.ALL);
     }
 
     @Test
     void theRoleIsCheckedForEachRequest() {
-        api.store.agree(new Command.SetStrongCopies(3));
-        api.store.agree(new Command.Identify(new ClusterId("00000000000000aa")));
+        api.store.commit(new Command.SetStrongCopies(3));
+        api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         String admin =
                 "Authorization: Bearer "
                         + api.put("/v1/tokens/root", "{\"roles\":[\"admin\"]}")
@@ -269,7 +270,7 @@ class BatchRouteTest {
                                 .asText();
 
         JsonNode results =
-                results(
+                sendBatch(
                         List.of(
                                 op("get", "k", ""),
                                 op("get", "k", "").replace("\"b\"", "\"c\""),
@@ -280,10 +281,10 @@ class BatchRouteTest {
     }
 
     @Test
-    void resultsKeepTheirOrderAndOneKeysRequestsRunInTurn() {
+    void resultsKeepTheirOrderAndRequestsForOneKeyRunSequentially() {
         api.store.holdsResponses = true;
         try (RawClient client =
-                begin(
+                startBatch(
                         api,
                         lines(10, i -> op("put", i < 8 ? "k" + i : "k0", ",'text':'" + i + "'")))) {
             for (int expected : List.of(8, 1, 1)) {
@@ -304,51 +305,54 @@ class BatchRouteTest {
     }
 
     @Test
-    void nothingStartsAfterTheClientHasGone() {
+    void noRequestStartsAfterClientDisconnects() {
         api.store.holdsResponses = true;
-        RawClient client = begin(api, lines(500, i -> op("put", "k" + i, ",'text':'v'")));
-        await(api, () -> api.store.heldResponses.size() >= Subrequests.WINDOW);
+        RawClient client = startBatch(api, lines(500, i -> op("put", "k" + i, ",'text':'v'")));
+        await(api, () -> api.store.heldResponses.size() >= Subrequests.MAX_OUTSTANDING_REQUESTS);
 
         client.reset();
         await(api, () -> api.registry.get("coterie.http.connections").gauge().value() <= 1);
         api.store.heldResponses.forEach(Runnable::run);
 
-        awaitRelease(api);
-        assertThat(api.store.puts).hasSize(Subrequests.WINDOW);
+        awaitQuotaRelease(api);
+        assertThat(api.store.puts).hasSize(Subrequests.MAX_OUTSTANDING_REQUESTS);
     }
 
     @Test
     void aBatchSlowsDownAtTheRequestLimitInsteadOfFailing() {
-        try (ApiServer small = server(3, 1 << 20)) {
-            small.store.holdsResponses = true;
+        try (ApiServer limitedServer = server(3, 1 << 20)) {
+            limitedServer.store.holdsResponses = true;
             try (RawClient client =
-                    begin(small, lines(20, i -> op("put", "k" + i, ",'text':'v'")))) {
-                await(small, () -> small.store.heldResponses.size() >= 3);
-                assertThat(small.store.heldResponses).hasSize(3);
-                small.store.holdsResponses = false;
-                List.copyOf(small.store.heldResponses).forEach(Runnable::run);
+                    startBatch(limitedServer, lines(20, i -> op("put", "k" + i, ",'text':'v'")))) {
+                await(limitedServer, () -> limitedServer.store.heldResponses.size() >= 3);
+                assertThat(limitedServer.store.heldResponses).hasSize(3);
+                limitedServer.store.holdsResponses = false;
+                List.copyOf(limitedServer.store.heldResponses).forEach(Runnable::run);
 
                 assertThat(client.receive().text().lines())
                         .hasSize(20)
                         .allMatch(line -> line.startsWith("{\"status\":204"));
             }
-            assertThat(small.request("GET", "/v1/kv/b/k19").status()).isEqualTo(200);
+            assertThat(limitedServer.request("GET", "/v1/kv/b/k19").status()).isEqualTo(200);
         }
     }
 
     @Test
-    void aClientThatDoesNotReadStopsItsBatchUntilItDoes() {
+    void batchPausesWhileClientDoesNotRead() {
         api.store.storeLarge("b", "k", 64 << 10);
-        try (RawClient client = begin(api, lines(1_000, _ -> op("get", "k", "")))) {
-            await(api, () -> api.leaving() > 3);
-            int[] stable = {0, 0};
+        try (RawClient client = startBatch(api, lines(1_000, _ -> op("get", "k", "")))) {
+            await(api, () -> api.unsentResponses() > 3);
+            int[] lastCountAndStablePolls = {0, 0};
             await(
                     api,
                     () -> {
                         int reads = api.store.readCount();
-                        stable[1] = reads == stable[0] ? stable[1] + 1 : 0;
-                        stable[0] = reads;
-                        return stable[1] > 50;
+                        lastCountAndStablePolls[1] =
+                                reads == lastCountAndStablePolls[0]
+                                        ? lastCountAndStablePolls[1] + 1
+                                        : 0;
+                        lastCountAndStablePolls[0] = reads;
+                        return lastCountAndStablePolls[1] > 50;
                     });
             assertThat(api.store.readCount()).isLessThan(500);
 
@@ -356,16 +360,16 @@ class BatchRouteTest {
                     .hasSize(1_000)
                     .allMatch(line -> line.startsWith("{\"status\":200"));
         }
-        awaitRelease(api);
+        awaitQuotaRelease(api);
     }
 
     @Test
     void anExceptionFailsOneRequest() {
-        api.store.brokenGet = 2;
+        api.store.failingGetNumber = 2;
 
         assertThat(
                         statuses(
-                                results(
+                                sendBatch(
                                         List.of(
                                                 op("get", "a", ""),
                                                 op("get", "b", ""),
@@ -374,7 +378,7 @@ class BatchRouteTest {
     }
 
     @Test
-    void aCorruptedBodyIsRejectedOrRunButNeverAnInternalError() {
+    void corruptedBodyNeverCausesInternalError() {
         String requests =
                 op("put", "k%41", ",'json':{'a':[1,'ü']}")
                         + ","
@@ -384,9 +388,9 @@ class BatchRouteTest {
         SplittableRandom random = new SplittableRandom(1);
         try (RawClient client = api.client()) {
             for (int i = 0; i < Integer.getInteger("fuzz.inputs", 2_000) / 4; i++) {
-                boolean isLines = i % 2 == 0;
+                boolean isNdjson = i % 2 == 0;
                 byte[] body =
-                        (isLines
+                        (isNdjson
                                         ? requests.replace(",{", "\n{")
                                         : "{\"requests\":[" + requests + "]}")
                                 .getBytes(UTF_8);
@@ -397,7 +401,7 @@ class BatchRouteTest {
                                     : (byte) random.nextInt();
                 }
                 RawClient.Response response =
-                        client.request("POST", "/v1/batch", body, isLines ? LINES : JSON);
+                        client.request("POST", "/v1/batch", body, isNdjson ? NDJSON : JSON);
 
                 assertThat(response.status()).as(new String(body, UTF_8)).isIn(200, 400);
                 assertThat(response.text())

@@ -44,13 +44,14 @@ class ChangesRouteTest {
 
     @AutoClose private final ApiServer api = new ApiServer(3, new FakeStrongKeys());
 
-    private void upgrade() {
-        api.store.agree(new Command.SetLease(LeaseMetadata.DEFAULT.heldNanos(), Epoch.FIRST));
+    private void upgradeCluster() {
+        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
     }
 
-    private static void assertProblem(RawClient.Response response, int status, String... words) {
+    private static void assertProblem(
+            RawClient.Response response, int status, String... expectedText) {
         assertThat(response.status()).as(response.text()).isEqualTo(status);
-        assertThat(response.text()).contains(words);
+        assertThat(response.text()).contains(expectedText);
     }
 
     private static FeedOutcome page(int valueBytes, int shards) {
@@ -79,10 +80,10 @@ class ChangesRouteTest {
     }
 
     @Test
-    void badInputNamesTheValueAndItsRange() {
+    void invalidFeedRequestIsRejectedWithAllowedValues() {
         assertProblem(api.put("/v1/buckets/b", "{\"changes\":\"7d\"}"), 503, "upgrade.hold");
         assertProblem(api.request("GET", "/v1/kv/b/k?wait=1s"), 503, "upgrade.hold");
-        upgrade();
+        upgradeCluster();
         for (String changes : List.of("\"59m\"", "\"91d\"", "7", "true")) {
             assertProblem(
                     api.put("/v1/buckets/b", "{\"changes\":" + changes + "}"), 400, "1h to 90d");
@@ -112,8 +113,8 @@ class ChangesRouteTest {
                         "true or false",
                         "since=x",
                         "corrupt")
-                .forEach((query, words) ->
-                        assertProblem(api.request("GET", FEED + "?" + query), 400, words));
+                .forEach((query, expectedText) ->
+                        assertProblem(api.request("GET", FEED + "?" + query), 400, expectedText));
         assertProblem(api.request("GET", FEED, "Coterie-R: 1"), 400, "majority");
         assertProblem(api.request("GET", "/v1/kv/b/k?wait=1s&replica=n1"), 400, "replica");
         assertProblem(api.request("GET", FEED), 409, "no change feed");
@@ -132,8 +133,8 @@ class ChangesRouteTest {
     void aStreamSendsEventsBeforeTheirCursorAndEndsWithAProblem() throws InterruptedException {
         api.feeds.outcome = null;
         try (RawClient client = send(STREAM)) {
-            next(api.feeds.pages).accept(page(1, 1));
-            next(api.feeds.pages).accept(FeedOutcome.Rejection.OTHER_FEED);
+            next(api.feeds.pageListeners).accept(page(1, 1));
+            next(api.feeds.pageListeners).accept(FeedOutcome.Rejection.OTHER_FEED);
             assertThat(client.receive().text().split("\n\n", -1))
                     .satisfiesExactly(
                             change -> assertThat(change).matches("event: change\ndata: \\{.*}"),
@@ -146,12 +147,12 @@ class ChangesRouteTest {
     }
 
     @Test
-    void aStreamEndsWithTheReasonOnceItsCallerLosesAccess() throws InterruptedException {
+    void streamEndsWith401EventWhenCallerLosesAccess() throws InterruptedException {
         api.feeds.outcome = null;
         try (RawClient client = send(STREAM)) {
-            next(api.feeds.pages).accept(page(1, 1));
-            Consumer<FeedOutcome> second = next(api.feeds.pages);
-            api.store.agree(
+            next(api.feeds.pageListeners).accept(page(1, 1));
+            Consumer<FeedOutcome> second = next(api.feeds.pageListeners);
+            api.store.commit(
                     new Command.AddCredential(
                             new Credential("a", "h", List.of(Grant.parse("admin")))));
             second.accept(page(1, 1));
@@ -162,29 +163,28 @@ class ChangesRouteTest {
     }
 
     @Test
-    void aConsumerThatStopsReadingGetsNoFurtherPageAndIsReleasedWhenItGoes()
-            throws InterruptedException {
+    void stalledConsumerGetsNoFurtherPageAndIsCancelledOnDisconnect() throws InterruptedException {
         api.feeds.outcome = null;
         RawClient client = send(STREAM);
-        next(api.feeds.pages).accept(page(24 << 20, 1));
-        assertThat(api.feeds.pages.poll(500, TimeUnit.MILLISECONDS)).isNull();
+        next(api.feeds.pageListeners).accept(page(24 << 20, 1));
+        assertThat(api.feeds.pageListeners.poll(500, TimeUnit.MILLISECONDS)).isNull();
         client.reset();
-        assertThat(api.feeds.cancelled.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(api.feeds.cancellations.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/v1/kv/b/k", "/v1/strong/b/k"})
-    void aWatchEndsWithAChangeOrItsWait(String key) throws InterruptedException {
-        upgrade();
+    void watchEndsOnChangeOrWhenItsWaitExpires(String key) throws InterruptedException {
+        upgradeCluster();
         String watch = "GET " + key + "?wait=50s HTTP/1.1\r\nHost: localhost\r\n";
         try (RawClient client = send(watch + "\r\n")) {
-            Runnable signal = next(api.feeds.signals);
+            Runnable signal = next(api.feeds.watchListeners);
             api.put(key, "v");
             signal.run();
-            String known = "If-None-Match: " + client.receive().given("ETag");
-            client.send(watch + known + "\r\n\r\n");
-            signal = next(api.feeds.signals);
-            assertThat(api.request("GET", key + "?wait=10ms", known).status()).isEqualTo(304);
+            String ifNoneMatch = "If-None-Match: " + client.receive().requiredHeader("ETag");
+            client.send(watch + ifNoneMatch + "\r\n\r\n");
+            signal = next(api.feeds.watchListeners);
+            assertThat(api.request("GET", key + "?wait=10ms", ifNoneMatch).status()).isEqualTo(304);
             api.request("DELETE", key);
             signal.run();
             assertThat(client.receive().status()).isEqualTo(404);
@@ -193,21 +193,25 @@ class ChangesRouteTest {
     }
 
     @Test
-    void siblingsWaitTooAndWatchersAreLimitedAndEndWithTheNode() throws InterruptedException {
-        upgrade();
+    void watchesOfKeyWithSiblingsObeyWatcherLimitAndEndOnShutdown() throws InterruptedException {
+        upgradeCluster();
         api.put("/v1/kv/b/k", "v");
         api.put("/v1/kv/b/k", "w");
-        String known = "If-None-Match: " + api.request("GET", "/v1/kv/b/k").given("ETag");
+        String ifNoneMatch =
+                "If-None-Match: " + api.request("GET", "/v1/kv/b/k").requiredHeader("ETag");
         String watch =
-                "GET /v1/kv/b/k?wait=50s HTTP/1.1\r\nHost: localhost\r\n" + known + "\r\n\r\n";
+                "GET /v1/kv/b/k?wait=50s HTTP/1.1\r\nHost: localhost\r\n"
+                        + ifNoneMatch
+                        + "\r\n\r\n";
         try (RawClient first = send(watch);
                 RawClient second = send(watch)) {
-            next(api.feeds.signals);
-            next(api.feeds.signals);
+            next(api.feeds.watchListeners);
+            next(api.feeds.watchListeners);
             assertProblem(api.request("GET", FEED + "?wait=1s"), 429, "watchers");
             second.reset();
-            assertThat(api.feeds.cancelled.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
-            assertThat(api.request("GET", "/v1/kv/b/k?wait=10ms", known).status()).isEqualTo(304);
+            assertThat(api.feeds.cancellations.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(api.request("GET", "/v1/kv/b/k?wait=10ms", ifNoneMatch).status())
+                    .isEqualTo(304);
             api.gate.drain();
             assertProblem(first.receive(), 503, "stopping");
         }
@@ -224,35 +228,35 @@ class ChangesRouteTest {
 
         api.feeds.outcome = null;
         try (RawClient client = send(STREAM)) {
-            next(api.feeds.pages).accept(page(1, 1));
-            next(api.feeds.pages);
+            next(api.feeds.pageListeners).accept(page(1, 1));
+            next(api.feeds.pageListeners);
             api.gate.drain();
             assertThat(client.receive().text()).containsPattern(retry.formatted("stopping", ""));
         }
         RawClient.Response draining = api.request("GET", FEED, accept, "Last-Event-ID: abc");
         assertThat(draining.status()).isEqualTo(200);
-        assertThat(draining.given("Content-Type")).isEqualTo("text/event-stream");
+        assertThat(draining.requiredHeader("Content-Type")).isEqualTo("text/event-stream");
         assertThat(draining.text()).matches(retry.formatted("503", "id: abc\n"));
     }
 
     private long feedIdAfterSetting(String retention) {
         assertThat(api.put("/v1/buckets/b", "{\"changes\":\"" + retention + "\"}").status())
                 .isEqualTo(200);
-        return api.store.agreed().bucket("b").feedId();
+        return api.store.metadata().bucket("b").feedId();
     }
 
     @Test
-    void aRaisedRetentionContinuesTheFeedOnceNoMemberCanBeOlder() throws MalformedException {
-        upgrade();
+    void raisedRetentionKeepsFeedIdOnceClusterIsUpgraded() throws MalformedException {
+        upgradeCluster();
         api.store.clusterMillis = TimeUnit.DAYS.toMillis(100);
         long first = feedIdAfterSetting("1d");
         long second = feedIdAfterSetting("2d");
         assertThat(second).isNotEqualTo(first);
 
-        api.store.agree(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
+        api.store.commit(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
         assertThat(feedIdAfterSetting("7d")).isEqualTo(second);
         assertThat(
-                        MetadataCodec.decodeState(MetadataCodec.encode(api.store.agreed()))
+                        MetadataCodec.decodeState(MetadataCodec.encode(api.store.metadata()))
                                 .bucket("b")
                                 .oldestCursorMillis())
                 .isEqualTo(TimeUnit.DAYS.toMillis(98));
@@ -263,14 +267,14 @@ class ChangesRouteTest {
     }
 
     @Test
-    void aRetentionThatIsRaisedAfterAStepOfTheClocksExpiresNoCursor() {
-        api.store.agree(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
+    void raisingRetentionAfterClockStepExpiresNoCursor() {
+        api.store.commit(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
         api.store.clusterMillis = TimeUnit.DAYS.toMillis(130);
         api.store.clockStatus = new ClockStatus(false, false, TimeUnit.DAYS.toSeconds(30), 0);
 
         assertThat(feedIdAfterSetting("1d")).isEqualTo(feedIdAfterSetting("7d"));
 
-        assertThat(api.store.agreed().bucket("b").oldestCursorMillis())
+        assertThat(api.store.metadata().bucket("b").oldestCursorMillis())
                 .isEqualTo(TimeUnit.DAYS.toMillis(99));
     }
 }

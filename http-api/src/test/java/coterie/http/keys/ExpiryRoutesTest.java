@@ -39,14 +39,15 @@ class ExpiryRoutesTest {
         api.close();
     }
 
-    private void upgrade() {
-        api.store.agree(new Command.SetLease(LeaseMetadata.DEFAULT.heldNanos(), Epoch.FIRST));
+    private void upgradeCluster() {
+        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
         api.store.clusterMillis = NOW;
     }
 
-    private static void assertProblem(RawClient.Response response, int status, String... words) {
+    private static void assertProblem(
+            RawClient.Response response, int status, String... expectedText) {
         assertThat(response.status()).as(response.text()).isEqualTo(status);
-        assertThat(response.text()).contains(words);
+        assertThat(response.text()).contains(expectedText);
     }
 
     @ParameterizedTest
@@ -54,17 +55,18 @@ class ExpiryRoutesTest {
     void expiryCountsFromClusterTimeAndATouchChangesIt(String key) {
         assertProblem(api.put(key, "v", TTL), 503, "upgrade.hold");
         assertProblem(api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}"), 503, "upgrade.hold");
-        upgrade();
+        upgradeCluster();
         api.store.clusterMillis = Value.NO_TIME;
         assertProblem(api.put(key, "v", TTL), 503, "cluster time");
         api.store.clusterMillis = NOW;
         assertThat(api.request("PATCH", key, TTL).status()).isEqualTo(404);
 
-        assertThat(api.put(key, "v", TTL).given(EXPIRES)).isEqualTo(IN_A_MINUTE);
-        assertThat(api.request("GET", key).given(EXPIRES)).isEqualTo(IN_A_MINUTE);
+        assertThat(api.put(key, "v", TTL).requiredHeader(EXPIRES)).isEqualTo(IN_A_MINUTE);
+        assertThat(api.request("GET", key).requiredHeader(EXPIRES)).isEqualTo(IN_A_MINUTE);
         assertThat(api.request("PATCH", key, EXPIRES + ": 2050-01-01T01:00:00+01:00").status())
                 .isEqualTo(204);
-        assertThat(api.request("GET", key).given(EXPIRES)).isEqualTo("2050-01-01T00:00:00.000Z");
+        assertThat(api.request("GET", key).requiredHeader(EXPIRES))
+                .isEqualTo("2050-01-01T00:00:00.000Z");
 
         assertThat(api.put("/v1/buckets/b", "{\"ttl\":\"60s\"}").json().path("ttl").asText())
                 .isEqualTo("1m");
@@ -72,12 +74,12 @@ class ExpiryRoutesTest {
         RawClient.Response read = api.request("GET", key);
         assertThat(read.text()).isEqualTo("v");
         assertThat(read.headers()).doesNotContainKey("coterie-expires");
-        assertThat(api.put(key + "2", "v").given(EXPIRES)).isEqualTo(IN_A_MINUTE);
+        assertThat(api.put(key + "2", "v").requiredHeader(EXPIRES)).isEqualTo(IN_A_MINUTE);
     }
 
     @Test
     void badInputIsRejectedAndNothingIsWritten() {
-        upgrade();
+        upgradeCluster();
         for (String key : List.of("/v1/kv/b/k", "/v1/strong/b/k")) {
             for (String ttl : List.of("0s", "999ms", "36501d", "-1s", "60", "1y")) {
                 assertProblem(api.put(key, "v", "Coterie-TTL: " + ttl), 400, ttl, "1s to 36500d");
@@ -105,12 +107,13 @@ class ExpiryRoutesTest {
 
     @Test
     void aTouchMergesEqualSiblingsAndRejectsDifferentOnes() {
-        upgrade();
+        upgradeCluster();
         api.put("/v1/kv/b/k", "v", TTL);
         api.put("/v1/kv/b/k", "v");
         assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("expiresAt"))
                 .containsExactly(IN_A_MINUTE);
-        assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).given(EXPIRES)).isEqualTo(IN_A_MINUTE);
+        assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).requiredHeader(EXPIRES))
+                .isEqualTo(IN_A_MINUTE);
         assertThat(api.request("GET", "/v1/kv/b/k").text()).isEqualTo("v");
         api.put("/v1/kv/b/k", "other");
         assertProblem(api.request("PATCH", "/v1/kv/b/k", TTL), 409, "siblings");
@@ -118,20 +121,20 @@ class ExpiryRoutesTest {
 
     @Test
     void aStrongTouchRetriesAfterAConcurrentWriteUnlessItHasACondition() {
-        upgrade();
+        upgradeCluster();
         String key = "/v1/strong/b/k";
-        String first = api.put(key, "v").given("ETag");
-        strong.next =
+        String first = api.put(key, "v").requiredHeader("ETag");
+        strong.nextOutcome =
                 new StrongOutcome.Found(
                         new Version(1, 1), new Content("text/plain", new byte[] {'x'}));
-        assertThat(api.request("PATCH", key, TTL).given("ETag")).isNotEqualTo(first);
+        assertThat(api.request("PATCH", key, TTL).requiredHeader("ETag")).isNotEqualTo(first);
         assertThat(api.request("GET", key).text()).isEqualTo("v");
         assertProblem(api.request("PATCH", key, TTL, "If-Match: " + first), 412, "If-Match");
     }
 
     @Test
     void entriesOfTransactionsAndSnapshotsHaveExpiries() {
-        upgrade();
+        upgradeCluster();
         String body = "{\"keys\":[{\"bucket\":\"b\",\"key\":\"k\"%s}]}";
         assertThat(
                         api.put(
@@ -140,7 +143,8 @@ class ExpiryRoutesTest {
                                 .status())
                 .isEqualTo(200);
         TransactionRequest.Part part = strong.transactions().getFirst().parts().getFirst();
-        assertThat(Objects.requireNonNull(part.next()).expiresAtMillis()).isEqualTo(NOW + 60_000);
+        assertThat(Objects.requireNonNull(part.newValue()).expiresAtMillis())
+                .isEqualTo(NOW + 60_000);
         assertThat(part.expiryAsSent()).isEqualTo("1m");
         assertProblem(
                 api.put("/v1/transactions/t", body.formatted(",\"delete\":true,\"ttl\":\"1m\"")),
@@ -156,7 +160,7 @@ class ExpiryRoutesTest {
 
     @Test
     void entriesAndResultsOfBatchesHaveExpiries() {
-        upgrade();
+        upgradeCluster();
         String line = "{\"op\":\"%s\",\"bucket\":\"b\",\"key\":\"k\"%s}";
         String body =
                 String.join(
@@ -174,18 +178,18 @@ class ExpiryRoutesTest {
                         .json()
                         .path("results");
         assertThat(results)
-                .extracting(one -> one.path("status").intValue())
+                .extracting(result -> result.path("status").intValue())
                 .containsExactly(204, 400, 400, 200);
         assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
     }
 
     @Test
-    void aTouchStartsAgainIfConcurrentTouchesHaveFilledTheKey() {
-        upgrade();
+    void touchRetriesWhenSiblingLimitIsReached() {
+        upgradeCluster();
         api.put("/v1/kv/b/k", "v", TTL);
-        for (Change.WriteRejection full :
+        for (Change.WriteRejection rejection :
                 List.of(new Change.TooManySiblings(4), new Change.SiblingsTooLarge(9))) {
-            api.store.nextWrite = new WriteOutcome.Refused(full);
+            api.store.nextWrite = new WriteOutcome.Rejected(rejection);
             assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).status()).isEqualTo(204);
         }
         assertThat(api.store.readCount()).isEqualTo(4);

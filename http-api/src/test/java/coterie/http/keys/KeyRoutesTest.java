@@ -28,7 +28,7 @@ class KeyRoutesTest {
     }
 
     @Test
-    void aValueComesBackAsItWasWritten() {
+    void getReturnsWrittenValueAndContentType() {
         RawClient.Response put =
                 api.put("/v1/kv/b/k1", "{\"a\": 1.10}", "Content-Type: application/json");
         assertThat(put.status()).isEqualTo(204);
@@ -38,17 +38,17 @@ class KeyRoutesTest {
         assertThat(put.header("Coterie-Coordinator")).isEqualTo("n1");
         assertThat(put.header("Coterie-Epoch")).isEqualTo("1");
 
-        RawClient.Response got = api.request("GET", "/v1/kv/b/k1");
-        assertThat(got.status()).isEqualTo(200);
-        assertThat(got.text()).isEqualTo("{\"a\": 1.10}");
-        assertThat(got.header("Content-Type")).isEqualTo("application/json");
-        assertThat(got.header("Coterie-Replicas")).isEqualTo("n1,n2");
-        assertThat(got.header("ETag")).matches("\"[0-9a-f]{32}\"");
-        assertThat(got.given("Vary").split(", ")).contains("accept");
+        RawClient.Response response = api.request("GET", "/v1/kv/b/k1");
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.text()).isEqualTo("{\"a\": 1.10}");
+        assertThat(response.header("Content-Type")).isEqualTo("application/json");
+        assertThat(response.header("Coterie-Replicas")).isEqualTo("n1,n2");
+        assertThat(response.header("ETag")).matches("\"[0-9a-f]{32}\"");
+        assertThat(response.requiredHeader("Vary").split(", ")).contains("accept");
     }
 
     @Test
-    void answersHaveTheseHeadersAndNoOthers() {
+    void responsesHaveExactlyTheExpectedHeaders() {
         assertThat(api.put("/v1/kv/golden/k", "x").headers().keySet())
                 .containsExactly(
                         "cache-control",
@@ -106,7 +106,7 @@ class KeyRoutesTest {
     }
 
     @Test
-    void aValueWithoutContentTypeIsOctets() {
+    void contentTypeDefaultsToOctetStream() {
         api.put("/v1/kv/b/octets", "x");
         assertThat(api.request("GET", "/v1/kv/b/octets").header("Content-Type"))
                 .isEqualTo("application/octet-stream");
@@ -116,54 +116,56 @@ class KeyRoutesTest {
     void blindWritesBecomeSiblingsAndAWriteWithTheirContextResolvesThem() {
         api.put("/v1/kv/b/s", "one", "Content-Type: text/plain");
         api.put("/v1/kv/b/s", "two", "Content-Type: text/plain");
-        RawClient.Response both = api.request("GET", "/v1/kv/b/s");
-        assertThat(both.status()).isEqualTo(300);
-        assertThat(both.header("Content-Type")).isEqualTo("application/vnd.coterie.object+json");
-        assertThat(both.json().get("siblings")).hasSize(2);
-        assertThat(both.json().get("context").asText()).isEqualTo(both.header("Coterie-Context"));
-        assertThat(both.json().at("/siblings/0/text").asText()).isEqualTo("one");
-        assertThat(both.json().at("/siblings/0/writtenAt").asText())
+        RawClient.Response siblings = api.request("GET", "/v1/kv/b/s");
+        assertThat(siblings.status()).isEqualTo(300);
+        assertThat(siblings.header("Content-Type"))
+                .isEqualTo("application/vnd.coterie.object+json");
+        assertThat(siblings.json().get("siblings")).hasSize(2);
+        assertThat(siblings.json().get("context").asText())
+                .isEqualTo(siblings.header("Coterie-Context"));
+        assertThat(siblings.json().at("/siblings/0/text").asText()).isEqualTo("one");
+        assertThat(siblings.json().at("/siblings/0/writtenAt").asText())
                 .isEqualTo("2026-11-21T10:00:00.123Z");
 
-        api.put("/v1/kv/b/s", "both", "Coterie-Context: " + both.header("Coterie-Context"));
+        api.put("/v1/kv/b/s", "both", "Coterie-Context: " + siblings.header("Coterie-Context"));
         assertThat(api.request("GET", "/v1/kv/b/s").text()).isEqualTo("both");
     }
 
     @Test
-    void aLiveValueBesideATombstoneIsShownWithIt() {
-        String seen = api.put("/v1/kv/b/t", "one").header("Coterie-Context");
+    void valueAndConcurrentTombstoneAreReturnedAsSiblings() {
+        String context = api.put("/v1/kv/b/t", "one").header("Coterie-Context");
         api.put("/v1/kv/b/t", "two");
-        api.request("DELETE", "/v1/kv/b/t", "Coterie-Context: " + seen);
-        RawClient.Response got = api.request("GET", "/v1/kv/b/t");
-        assertThat(got.status()).isEqualTo(300);
-        assertThat(got.json().get("siblings")).hasSize(2);
-        assertThat(got.json().findValue("deleted").asBoolean()).isTrue();
+        api.request("DELETE", "/v1/kv/b/t", "Coterie-Context: " + context);
+        RawClient.Response response = api.request("GET", "/v1/kv/b/t");
+        assertThat(response.status()).isEqualTo(300);
+        assertThat(response.json().get("siblings")).hasSize(2);
+        assertThat(response.json().findValue("deleted").asBoolean()).isTrue();
     }
 
     @Test
     void aDeletedKeyIsNotFoundButHasAContext() {
         api.put("/v1/kv/b/gone", "x");
         assertThat(api.request("DELETE", "/v1/kv/b/gone").status()).isEqualTo(204);
-        RawClient.Response got =
+        RawClient.Response response =
                 api.request("GET", "/v1/kv/b/gone", "Accept: application/vnd.coterie.object+json");
-        assertThat(got.status()).isEqualTo(404);
-        assertThat(got.header("Content-Type")).isEqualTo("application/problem+json");
-        assertThat(got.header("Coterie-Context")).isNotEmpty();
+        assertThat(response.status()).isEqualTo(404);
+        assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
+        assertThat(response.header("Coterie-Context")).isNotEmpty();
         assertThat(api.request("DELETE", "/v1/kv/b/never-was").status()).isEqualTo(204);
     }
 
     @Test
-    void aKeyThatNobodyWroteIsNotFound() {
-        RawClient.Response got = api.request("GET", "/v1/kv/b/nothing");
-        assertThat(got.status()).isEqualTo(404);
-        assertThat(got.json().get("type").asText()).isEqualTo("urn:coterie:problem:not-found");
-        assertThat(got.json().path("bucket").asText()).isEqualTo("b");
-        assertThat(got.json().path("key").asText()).isEqualTo("nothing");
-        assertThat(got.header("Coterie-Context")).isNull();
+    void missingKeyReturns404WithoutContext() {
+        RawClient.Response response = api.request("GET", "/v1/kv/b/nothing");
+        assertThat(response.status()).isEqualTo(404);
+        assertThat(response.json().get("type").asText()).isEqualTo("urn:coterie:problem:not-found");
+        assertThat(response.json().path("bucket").asText()).isEqualTo("b");
+        assertThat(response.json().path("key").asText()).isEqualTo("nothing");
+        assertThat(response.header("Coterie-Context")).isNull();
     }
 
     @Test
-    void theKeyIsAllThatFollowsTheBucketDecodedOnce() {
+    void keyIsRestOfPathPercentDecodedOnce() {
         api.put("/v1/kv/keys/a//b", "slashes");
         api.put("/v1/kv/keys/../x", "dots");
         api.put("/v1/kv/keys/a+b", "plus");
@@ -181,7 +183,7 @@ class KeyRoutesTest {
     }
 
     @Test
-    void listingGoesPageByPage() {
+    void listingIsPaginated() {
         for (String key : new String[] {"p1", "p2", "p3", "q1", "%FFa", "%FFb"}) {
             api.put("/v1/kv/pages/" + key, "x");
         }
@@ -189,40 +191,45 @@ class KeyRoutesTest {
         assertThat(first.toString()).isEqualTo("{\"keys\":[\"p1\",\"p2\"],\"next\":\"p2\"}");
         var second = api.request("GET", "/v1/kv/pages?limit=2&prefix=p&after=p2").json();
         assertThat(second.toString()).isEqualTo("{\"keys\":[\"p3\"]}");
-        var odd = api.request("GET", "/v1/kv/pages?prefix=%25FF&after=%25FFa").json();
-        assertThat(odd.toString()).isEqualTo("{\"keys\":[\"%FFb\"]}");
+        var binaryKeys = api.request("GET", "/v1/kv/pages?prefix=%25FF&after=%25FFa").json();
+        assertThat(binaryKeys.toString()).isEqualTo("{\"keys\":[\"%FFb\"]}");
     }
 
     @Test
-    void aListingHearsAsManyReplicasAsItIsToldAndOneIfNot() {
+    void listingPassesRequestedRToTheStore() {
         for (String r : new String[] {"quorum", "2", "9"}) {
             assertThat(api.request("GET", "/v1/kv/pages", "Coterie-R: " + r).status())
                     .as(r)
                     .isEqualTo(200);
         }
         api.request("GET", "/v1/kv/pages");
-        assertThat(api.store.lists.stream().map(ListRequest::r).toList().reversed().subList(0, 4))
+        assertThat(
+                        api.store.listRequests.stream()
+                                .map(ListRequest::r)
+                                .toList()
+                                .reversed()
+                                .subList(0, 4))
                 .containsExactly(
                         null,
                         new ReplicaCount.Exactly(9),
                         new ReplicaCount.Exactly(2),
-                        ReplicaCount.Word.QUORUM);
+                        ReplicaCount.Symbolic.QUORUM);
         assertThat(api.request("GET", "/v1/kv/pages", "Coterie-R: 0").text())
                 .contains("invalid-quorum", "Coterie-R is 0");
     }
 
     @Test
-    void acceptChoosesTheObjectDocument() {
+    void acceptHeaderSelectsObjectDocument() {
         api.put(
                 "/v1/kv/b/acc",
                 "{\"n\":12345678901234567890.10}",
                 "Content-Type: application/json");
         String document = "application/vnd.coterie.object+json";
-        RawClient.Response got = api.request("GET", "/v1/kv/b/acc", "Accept: " + document);
-        assertThat(got.status()).isEqualTo(200);
-        assertThat(got.header("Content-Type")).isEqualTo(document);
-        assertThat(got.text()).contains("\"json\":{\"n\":12345678901234567890.10}");
-        assertThat(got.header("ETag"))
+        RawClient.Response response = api.request("GET", "/v1/kv/b/acc", "Accept: " + document);
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.header("Content-Type")).isEqualTo(document);
+        assertThat(response.text()).contains("\"json\":{\"n\":12345678901234567890.10}");
+        assertThat(response.header("ETag"))
                 .isNotEqualTo(api.request("GET", "/v1/kv/b/acc").header("ETag"));
         assertThat(api.request("GET", "/v1/kv/b/acc", "Accept: */*").text()).startsWith("{\"n\"");
         assertThat(api.request("GET", "/v1/kv/b/acc", "Accept: " + document + ";q=0.2, */*").text())
@@ -236,26 +243,27 @@ class KeyRoutesTest {
     }
 
     @Test
-    void eachSiblingStandsInExactlyOneForm() {
-        assertThat(form("application/json", "[1,2]")).isEqualTo("json");
-        assertThat(form("application/geo+json; v=1", "{}")).isEqualTo("json");
-        assertThat(form("application/json", "{oops")).isEqualTo("base64");
-        assertThat(form("application/json", "1 2")).isEqualTo("base64");
-        assertThat(form("text/plain", "grüß dich")).isEqualTo("text");
-        assertThat(form("text/plain; charset=us-ascii", "grüß")).isEqualTo("base64");
-        assertThat(form("text/plain; charset=ISO-2022-CN", "read only")).isEqualTo("base64");
-        assertThat(form("text/plain; charset=no-such", "x")).isEqualTo("base64");
-        assertThat(form("text/plain", "")).isEqualTo("text");
-        assertThat(form("image/png", "x")).isEqualTo("base64");
+    void siblingIsEmbeddedAsExactlyOneOfJsonTextOrBase64() {
+        assertThat(embeddedForm("application/json", "[1,2]")).isEqualTo("json");
+        assertThat(embeddedForm("application/geo+json; v=1", "{}")).isEqualTo("json");
+        assertThat(embeddedForm("application/json", "{oops")).isEqualTo("base64");
+        assertThat(embeddedForm("application/json", "1 2")).isEqualTo("base64");
+        assertThat(embeddedForm("text/plain", "grüß dich")).isEqualTo("text");
+        assertThat(embeddedForm("text/plain; charset=us-ascii", "grüß")).isEqualTo("base64");
+        assertThat(embeddedForm("text/plain; charset=ISO-2022-CN", "read only"))
+                .isEqualTo("base64");
+        assertThat(embeddedForm("text/plain; charset=no-such", "x")).isEqualTo("base64");
+        assertThat(embeddedForm("text/plain", "")).isEqualTo("text");
+        assertThat(embeddedForm("image/png", "x")).isEqualTo("base64");
     }
 
-    private static String form(String contentType, String body) {
-        String seen = api.request("GET", "/v1/kv/b/form").header("Coterie-Context");
+    private static String embeddedForm(String contentType, String body) {
+        String context = api.request("GET", "/v1/kv/b/form").header("Coterie-Context");
         api.put(
                 "/v1/kv/b/form",
                 body,
                 "Content-Type: " + contentType,
-                seen == null ? "X-None: 1" : "Coterie-Context: " + seen);
+                context == null ? "X-None: 1" : "Coterie-Context: " + context);
         var sibling =
                 api.request("GET", "/v1/kv/b/form", "Accept: application/vnd.coterie.object+json")
                         .json()
@@ -269,36 +277,36 @@ class KeyRoutesTest {
     }
 
     @Test
-    void conditionsOnReadsWorkAsHttpSays() {
+    void conditionalReadsFollowHttpSemantics() {
         api.put("/v1/kv/b/cond", "x");
         String tag = api.request("GET", "/v1/kv/b/cond").header("ETag");
-        RawClient.Response same =
+        RawClient.Response notModified =
                 api.request("GET", "/v1/kv/b/cond", "If-None-Match: \"other\", W/" + tag);
-        assertThat(same.status()).isEqualTo(304);
-        assertThat(same.header("ETag")).isEqualTo(tag);
-        assertThat(same.header("Coterie-Context")).isNotEmpty();
+        assertThat(notModified.status()).isEqualTo(304);
+        assertThat(notModified.header("ETag")).isEqualTo(tag);
+        assertThat(notModified.header("Coterie-Context")).isNotEmpty();
         String[] twoLines = {"If-None-Match: \"other\"", "If-None-Match: " + tag};
         assertThat(api.request("GET", "/v1/kv/b/cond", twoLines).status()).isEqualTo(304);
-        String[] mustBeOneOfTwo = {"If-Match: \"other\"", "If-Match: " + tag};
-        assertThat(api.request("GET", "/v1/kv/b/cond", mustBeOneOfTwo).status()).isEqualTo(200);
+        String[] twoIfMatchLines = {"If-Match: \"other\"", "If-Match: " + tag};
+        assertThat(api.request("GET", "/v1/kv/b/cond", twoIfMatchLines).status()).isEqualTo(200);
         assertThat(api.request("GET", "/v1/kv/b/cond", "If-None-Match: \"other\"").status())
                 .isEqualTo(200);
         assertThat(api.request("GET", "/v1/kv/b/cond", "If-Match: " + tag).status()).isEqualTo(200);
         assertThat(api.request("GET", "/v1/kv/b/cond", "If-Match: W/" + tag).status())
                 .isEqualTo(200);
-        RawClient.Response differs = api.request("GET", "/v1/kv/b/cond", "If-Match: \"other\"");
-        assertThat(differs.status()).isEqualTo(412);
-        assertThat(differs.json().get("type").asText())
+        RawClient.Response mismatch = api.request("GET", "/v1/kv/b/cond", "If-Match: \"other\"");
+        assertThat(mismatch.status()).isEqualTo(412);
+        assertThat(mismatch.json().get("type").asText())
                 .isEqualTo("urn:coterie:problem:precondition-failed");
     }
 
     @Test
-    void aHeaderOfOursThatIsGivenTwiceIsRejected() {
+    void repeatedCoterieHeaderIsRejected() {
         int before = api.store.gets.size();
-        RawClient.Response twice =
+        RawClient.Response rejected =
                 api.request("GET", "/v1/kv/b/hdr", "Coterie-R: one", "Coterie-R: all");
-        assertThat(twice.status()).isEqualTo(400);
-        assertThat(twice.json().get("detail").asText())
+        assertThat(rejected.status()).isEqualTo(400);
+        assertThat(rejected.json().get("detail").asText())
                 .isEqualTo("Coterie-R is given more than once");
         assertThat(api.store.gets).hasSize(before);
     }
@@ -313,7 +321,7 @@ class KeyRoutesTest {
                 "Coterie-Timeout-Ms: 60000");
         var get = api.store.gets.getLast();
         assertThat(get.n()).isEqualTo(2);
-        assertThat(get.r()).isEqualTo(ReplicaCount.Word.ONE);
+        assertThat(get.r()).isEqualTo(ReplicaCount.Symbolic.ONE);
         assertThat(get.timeoutNanos()).isEqualTo(60_000_000_000L);
         api.put(
                 "/v1/kv/b/hdr",
@@ -324,21 +332,21 @@ class KeyRoutesTest {
         var put = api.store.puts.getLast();
         assertThat(put.n()).isNull();
         assertThat(put.w()).isEqualTo(new ReplicaCount.Exactly(3));
-        assertThat(put.seen()).isNull();
+        assertThat(put.context()).isNull();
         assertThat(put.timeoutNanos()).isEqualTo(5_000_000_000L);
     }
 
     @Test
-    void oneReplicaCanBeAskedByName() {
+    void replicaParameterReadsFromOneReplica() {
         api.put("/v1/kv/b/rep", "x");
-        RawClient.Response got = api.request("GET", "/v1/kv/b/rep?replica=n2");
-        assertThat(got.text()).isEqualTo("x");
-        assertThat(got.header("Coterie-Replicas")).isEqualTo("n2");
+        RawClient.Response response = api.request("GET", "/v1/kv/b/rep?replica=n2");
+        assertThat(response.text()).isEqualTo("x");
+        assertThat(response.header("Coterie-Replicas")).isEqualTo("n2");
         assertThat(api.request("GET", "/v1/kv/b/rep?replica=n9").status()).isEqualTo(404);
     }
 
     @Test
-    void chunkedBodiesAreStoredWhole() {
+    void chunkedBodyIsStoredCompletely() {
         try (RawClient client = api.client()) {
             client.send(
                     "PUT /v1/kv/b/chunked HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
@@ -349,15 +357,16 @@ class KeyRoutesTest {
     }
 
     @Test
-    void pipelinedRequestsAreAnsweredInOrder() {
+    void pipelinedRequestsGetResponsesInOrder() {
         try (RawClient client = api.client()) {
-            StringBuilder all = new StringBuilder();
+            StringBuilder pipeline = new StringBuilder();
             for (int i = 0; i < 20; i++) {
-                all.append("PUT /v1/kv/pipe/k HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n")
+                pipeline.append(
+                                "PUT /v1/kv/pipe/k HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n")
                         .append(String.format(Locale.ROOT, "%02d", i));
-                all.append("GET /v1/kv/pipe/other" + i + " HTTP/1.1\r\nHost: x\r\n\r\n");
+                pipeline.append("GET /v1/kv/pipe/other" + i + " HTTP/1.1\r\nHost: x\r\n\r\n");
             }
-            client.send(all.toString().getBytes(StandardCharsets.UTF_8));
+            client.send(pipeline.toString().getBytes(StandardCharsets.UTF_8));
             for (int i = 0; i < 20; i++) {
                 assertThat(client.receive().status()).isIn(204, 409);
                 assertThat(client.receive().status()).isEqualTo(404);

@@ -18,56 +18,56 @@ import org.junit.jupiter.api.Test;
 /** Locks over HTTP. */
 class LockRoutesTest {
 
-    private static final String LOCK = "/v1/locks/backup";
+    private static final String LOCK_PATH = "/v1/locks/backup";
 
     private final FakeStrongKeys strong = new FakeStrongKeys();
 
     @AutoClose private final ApiServer api = new ApiServer(3, strong);
 
-    private RawClient.Response take(String body) {
-        return api.send("POST", LOCK, body);
+    private RawClient.Response acquire(String body) {
+        return api.send("POST", LOCK_PATH, body);
     }
 
     private RawClient.Response renew(String body) {
-        return api.put(LOCK, body);
+        return api.put(LOCK_PATH, body);
     }
 
     private RawClient.Response release(String token) {
-        return api.request("DELETE", LOCK + "?token=" + token);
+        return api.request("DELETE", LOCK_PATH + "?token=" + token);
     }
 
     @Test
-    void aLockIsTakenRenewedAndReleased() {
-        RawClient.Response taken = take("{\"owner\":\"a\",\"ttl\":\"15s\",\"wait\":\"5s\"}");
-        assertThat(taken.status()).isEqualTo(200);
-        assertThat(taken.text()).isEqualTo("{\"token\":1,\"ttl\":\"15s\"}");
+    void lockIsAcquiredRenewedAndReleased() {
+        RawClient.Response acquired = acquire("{\"owner\":\"a\",\"ttl\":\"15s\",\"wait\":\"5s\"}");
+        assertThat(acquired.status()).isEqualTo(200);
+        assertThat(acquired.text()).isEqualTo("{\"token\":1,\"ttl\":\"15s\"}");
         assertThat(renew("{\"token\":1}").text()).isEqualTo("{\"token\":1,\"ttl\":\"15s\"}");
         RawClient.Response released = release("1");
         assertThat(released.status()).isEqualTo(204);
         assertThat(released.body()).isEmpty();
         assertThat(release("1").status()).isEqualTo(204);
-        assertThat(take("{\"owner\":\"b\"}").text()).isEqualTo("{\"token\":2,\"ttl\":\"10s\"}");
+        assertThat(acquire("{\"owner\":\"b\"}").text()).isEqualTo("{\"token\":2,\"ttl\":\"10s\"}");
     }
 
     @Test
-    void aLockThatIsHeldNamesItsOwner() {
-        take("{\"owner\":\"grüße\"}");
-        RawClient.Response second = take("{\"owner\":\"b\",\"wait\":\"1ms\"}");
+    void conflictOnHeldLockReportsItsOwner() {
+        acquire("{\"owner\":\"grüße\"}");
+        RawClient.Response second = acquire("{\"owner\":\"b\",\"wait\":\"1ms\"}");
         assertProblem(second, 409, "locked", "lock 'backup' is held by 'grüße'");
         assertThat(second.json().get("owner").asText()).isEqualTo("grüße");
         release("1");
         assertProblem(renew("{\"token\":1}"), 409, "lost", "lock 'backup'");
-        take("{\"owner\":\"c\"}");
+        acquire("{\"owner\":\"c\"}");
         assertThat(renew("{\"token\":1}").json().get("owner").asText()).isEqualTo("c");
         assertProblem(release("1"), 409, "locked", "'c'");
     }
 
     @Test
-    void aWaitEndsWithTheLockOnceItIsReleased() throws Exception {
-        take("{\"owner\":\"a\"}");
+    void waiterAcquiresLockOnceItIsReleased() throws Exception {
+        acquire("{\"owner\":\"a\"}");
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RawClient.Response> waiting =
-                    clients.submit(() -> take("{\"owner\":\"b\",\"wait\":\"15s\"}"));
+                    clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"15s\"}"));
             strong.awaitRequests(4);
             assertThat(waiting.isDone()).isFalse();
             release("1");
@@ -76,68 +76,69 @@ class LockRoutesTest {
     }
 
     @Test
-    void aNodeThatStopsWaitsForNoLock() throws Exception {
-        take("{\"owner\":\"a\"}");
+    void drainingNodeRejectsLockWaiters() throws Exception {
+        acquire("{\"owner\":\"a\"}");
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RawClient.Response> waiting =
-                    clients.submit(() -> take("{\"owner\":\"b\",\"wait\":\"50s\"}"));
+                    clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"50s\"}"));
             strong.awaitRequests(4);
             api.gate.drain();
             assertProblem(waiting.get(), 503, "not-ready", "the node is stopping");
         }
-        assertProblem(take("{\"owner\":\"c\"}"), 503, "not-ready", "draining");
+        assertProblem(acquire("{\"owner\":\"c\"}"), 503, "not-ready", "draining");
     }
 
     @Test
-    void aClientThatHasGoneGetsNoLock() throws Exception {
-        take("{\"owner\":\"a\"}");
+    void disconnectedWaiterDoesNotAcquireLock() throws Exception {
+        acquire("{\"owner\":\"a\"}");
         try (RawClient client = api.client()) {
             String body = "{\"owner\":\"gone\",\"wait\":\"50s\"}";
             client.send(
                     "POST "
-                            + LOCK
+                            + LOCK_PATH
                             + " HTTP/1.1\r\nHost: x\r\nContent-Length: "
                             + body.length()
                             + "\r\n\r\n"
                             + body);
             strong.awaitRequests(4);
         }
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         // The request for these counts is the one that runs when the other has ended.
         while (!api.request("GET", "/metrics").text().contains("requests_running 1.0\n")) {
-            assertThat(System.nanoTime() - end).isNegative();
+            assertThat(System.nanoTime() - deadlineNanos).isNegative();
         }
         release("1");
-        assertThat(take("{\"owner\":\"b\"}").json().get("token").asInt()).isEqualTo(2);
+        assertThat(acquire("{\"owner\":\"b\"}").json().get("token").asInt()).isEqualTo(2);
     }
 
     @Test
-    void whatIsWrongWithAWishIsNamedWithWhatIsAllowed() {
+    void invalidAcquireBodyIsRejectedWithAllowedValues() {
         for (String ttl : List.of("\"0s\"", "\"365d\"", "\"-1s\"", "\"soon\"", "10", "null")) {
             String body = "{\"owner\":\"a\",\"ttl\":" + ttl + "}";
-            assertProblem(take(body), 400, "bad-request", "ttl is " + ttl, "\"1s\" to \"1h\"");
+            assertProblem(acquire(body), 400, "bad-request", "ttl is " + ttl, "\"1s\" to \"1h\"");
         }
         assertProblem(
-                take("{\"owner\":\"a\",\"wait\":\"51s\"}"),
+                acquire("{\"owner\":\"a\",\"wait\":\"51s\"}"),
                 400,
                 "bad-request",
                 "wait is \"51s\"",
                 "\"0s\" to \"50s\"");
         for (String owner : List.of("\"\"", "\" \"", "7", "\"a\\n\"", "null")) {
             String body = "{\"owner\":" + owner + "}";
-            assertProblem(take(body), 400, "bad-request", "owner is " + owner, "1 to 200");
+            assertProblem(acquire(body), 400, "bad-request", "owner is " + owner, "1 to 200");
         }
-        assertProblem(take("{}"), 400, "bad-request", "owner is null");
+        assertProblem(acquire("{}"), 400, "bad-request", "owner is null");
         String tooLong = "{\"owner\":\"" + "x".repeat(201) + "\"}";
-        assertProblem(take(tooLong), 400, "bad-request", "owner is \"xxx", "1 to 200");
-        assertProblem(take("{\"name\":\"a\"}"), 400, "bad-request", "'name'", "owner, ttl, wait");
-        assertProblem(take("x"), 400, "bad-request", "not JSON");
-        assertProblem(take("{\"owner\":\"" + "x".repeat(4096)), 413, "value-too-large", "4096");
+        assertProblem(acquire(tooLong), 400, "bad-request", "owner is \"xxx", "1 to 200");
+        assertProblem(
+                acquire("{\"name\":\"a\"}"), 400, "bad-request", "'name'", "owner, ttl, wait");
+        assertProblem(acquire("x"), 400, "bad-request", "not JSON");
+        assertProblem(acquire("{\"owner\":\"" + "x".repeat(4096)), 413, "value-too-large", "4096");
         assertThat(strong.requests).isEmpty();
     }
 
     @Test
-    void whatIsWrongWithATokenIsNamed() {
+    void invalidFencingTokenIsRejected() {
         assertProblem(
                 renew("{\"token\":1}"),
                 400,
@@ -145,7 +146,7 @@ class LockRoutesTest {
                 "token is 1",
                 "has never been acquired");
         assertProblem(release("1"), 400, "bad-request", "token is 1", "lock 'backup'");
-        take("{\"owner\":\"a\"}");
+        acquire("{\"owner\":\"a\"}");
         assertProblem(renew("{\"token\":2}"), 400, "bad-request", "token is 2", "is 1");
         for (String token : List.of("0", "-1", "1.5", "\"1\"", "null", "9999999999999999999")) {
             String body = "{\"token\":" + token + "}";
@@ -155,12 +156,12 @@ class LockRoutesTest {
             assertProblem(
                     release(token), 400, "bad-request", "token is " + token, "positive number");
         }
-        assertProblem(api.request("DELETE", LOCK), 400, "bad-request", "token");
-        assertProblem(api.request("DELETE", LOCK + "?tok=1"), 400, "bad-request", "'tok'");
+        assertProblem(api.request("DELETE", LOCK_PATH), 400, "bad-request", "token");
+        assertProblem(api.request("DELETE", LOCK_PATH + "?tok=1"), 400, "bad-request", "'tok'");
     }
 
     @Test
-    void theHolderIsShownUnderEitherSpellingOfTheName() {
+    void plainAndPercentEncodedNamesReferToTheSameLock() {
         String plain = "/v1/locks/jobs/nightly:1";
         String encoded = "/v1/locks/jobs%2Fnightly%3A1";
         assertProblem(api.request("GET", plain), 404, "not-found", "'jobs/nightly:1' is free");
@@ -176,21 +177,26 @@ class LockRoutesTest {
     }
 
     @Test
-    void whatIsWrongWithANameOrHeaderIsNamed() {
+    void invalidLockNameOrHeaderIsRejected() {
         String body = "{\"owner\":\"a\"}";
         for (String name : List.of("a%20b", "~x", "a=b", "/a", ":a", "x".repeat(65), "%FF")) {
             assertProblem(api.send("POST", "/v1/locks/" + name, body), 400, "bad-request", "64");
         }
-        assertThat(api.request("PATCH", LOCK).header("Allow")).isEqualTo("GET, POST, PUT, DELETE");
-        assertProblem(api.send("POST", LOCK, body, "Coterie-W: 2"), 400, "bad-request", "W");
+        assertThat(api.request("PATCH", LOCK_PATH).header("Allow"))
+                .isEqualTo("GET, POST, PUT, DELETE");
+        assertProblem(api.send("POST", LOCK_PATH, body, "Coterie-W: 2"), 400, "bad-request", "W");
         assertProblem(
-                api.send("POST", LOCK, body, "Coterie-Timeout-Ms: 0"), 400, "bad-request", "60000");
+                api.send("POST", LOCK_PATH, body, "Coterie-Timeout-Ms: 0"),
+                400,
+                "bad-request",
+                "60000");
     }
 
     @Test
-    void aFailureIsThatOfTheStrongKey() {
-        strong.next = new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
-        RawClient.Response failed = take("{\"owner\":\"a\"}");
+    void failureOfUnderlyingStrongKeyIsReported() {
+        strong.nextOutcome =
+                new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
+        RawClient.Response failed = acquire("{\"owner\":\"a\"}");
         assertProblem(
                 failed,
                 503,
@@ -198,7 +204,7 @@ class LockRoutesTest {
                 "2 replicas must respond, but only 1 did",
                 "nothing was written");
         assertThat(failed.json().get("outcome").asText()).isEqualTo("not-applied");
-        strong.next = Failure.Overloaded.OVERLOADED;
+        strong.nextOutcome = Failure.Overloaded.OVERLOADED;
         assertProblem(renew("{\"token\":1}"), 429, "overloaded");
     }
 }

@@ -31,7 +31,7 @@ class PrefixDeleteRouteTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/v1/kv/b", "/v1/strong/b"})
-    void deletesPageByPageAndOnlyThePrefix(String path) {
+    void deletesOnlyKeysWithPrefixPageByPage(String path) {
         store(path, "a", "t1", "t2", "t3", "u");
 
         assertThat(api.request("DELETE", path + "?prefix=t&limit=2").text())
@@ -45,7 +45,7 @@ class PrefixDeleteRouteTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/v1/kv/b", "/v1/strong/b"})
-    void deletingEverythingMustBeAskedFor(String path) {
+    void deletingAllKeysRequiresAllParameter(String path) {
         store(path, "a");
 
         for (String query : List.of("", "?prefix=", "?all=false", "?after=0")) {
@@ -78,7 +78,7 @@ class PrefixDeleteRouteTest {
         assertThat(deleted.join().status()).isEqualTo(200);
         assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("text"))
                 .containsExactly("concurrent");
-        assertThat(api.store.lists.getFirst().r()).isEqualTo(ReplicaCount.Word.QUORUM);
+        assertThat(api.store.listRequests.getFirst().r()).isEqualTo(ReplicaCount.Symbolic.QUORUM);
     }
 
     @Test
@@ -95,7 +95,7 @@ class PrefixDeleteRouteTest {
     }
 
     @Test
-    void aFailedPageSaysHowManyKeysItDeletedAndCanBeRepeated() {
+    void failedPageReportsDeletedCountAndCanBeRetried() {
         store("/v1/kv/b", "a", "b", "c");
         api.store.nextWrite = Failure.Overloaded.OVERLOADED;
 
@@ -107,11 +107,11 @@ class PrefixDeleteRouteTest {
     }
 
     @Test
-    void aSlowPageEndsEarlyWithTheKeyToContinueAfter() {
+    void slowPageEndsEarlyAndReturnsContinuationKey() {
         for (int i = 100; i < 200; i++) {
             store("/v1/kv/b", "k" + i);
         }
-        api.store.writeNanos = 2_000_000;
+        api.store.writeDelayNanos = 2_000_000;
 
         RawClient.Response page =
                 api.request("DELETE", "/v1/kv/b?all=true", "Coterie-Timeout-Ms: 2");
@@ -122,24 +122,24 @@ class PrefixDeleteRouteTest {
     }
 
     @Test
-    void propertiesAreRemovedButAnEarlierNIsKeptUnlessItIsForgotten() {
-        api.store.agree(new Command.SetStrongCopies(3));
+    void deletingPropertiesKeepsPreviousReplicaCountsUnlessExplicitlyCleared() {
+        api.store.commit(new Command.SetStrongCopies(3));
         api.put("/v1/buckets/plain", "{\"w\":\"all\"}");
         api.put("/v1/buckets/wide", "{\"n\":2}");
 
         assertThat(api.request("DELETE", "/v1/buckets/plain").status()).isEqualTo(204);
         assertThat(api.request("DELETE", "/v1/buckets/wide").status()).isEqualTo(204);
 
-        assertThat(api.store.agreed().buckets()).containsOnlyKeys("wide");
-        assertThat(api.request("GET", "/v1/buckets/wide").given("Coterie-Earlier-N"))
+        assertThat(api.store.metadata().buckets()).containsOnlyKeys("wide");
+        assertThat(api.request("GET", "/v1/buckets/wide").requiredHeader("Coterie-Earlier-N"))
                 .isEqualTo("2");
         api.request("DELETE", "/v1/buckets/wide?forget=earlier-n");
-        assertThat(api.store.agreed().buckets()).isEmpty();
+        assertThat(api.store.metadata().buckets()).isEmpty();
     }
 
     @Test
-    void besideAnOldMemberPropertiesAreResetInTheOldFormat() {
-        api.store.oldMembers = List.of(new NodeId("n3"));
+    void deletingPropertiesResetsThemWhileMemberRunsOldVersion() {
+        api.store.previousReleaseMembers = List.of(new NodeId("n3"));
         api.put("/v1/buckets/b", "{\"w\":\"all\"}");
 
         assertThat(api.request("DELETE", "/v1/buckets/b").status()).isEqualTo(204);
@@ -147,8 +147,8 @@ class PrefixDeleteRouteTest {
 
         assertThat(api.request("GET", "/v1/buckets/b").json().get("w").asText())
                 .isEqualTo("quorum");
-        assertThat(api.store.agreed().buckets()).containsOnlyKeys("b");
-        assertThat(api.store.agreed().supports(ClusterVersion.V0_3)).isFalse();
+        assertThat(api.store.metadata().buckets()).containsOnlyKeys("b");
+        assertThat(api.store.metadata().supports(ClusterVersion.V0_3)).isFalse();
     }
 
     @ParameterizedTest
@@ -161,14 +161,14 @@ class PrefixDeleteRouteTest {
                 "{\"n\":5,\"r\":5}|3",
                 "{\"n\":2,\"r\":1}|2"
             })
-    void theListingAndTheReadsOverlapEveryWrite(String properties, int replicas) {
-        api.store.agree(new Command.SetStrongCopies(3));
+    void listingAndReadsUseQuorumThatOverlapsWrites(String properties, int replicas) {
+        api.store.commit(new Command.SetStrongCopies(3));
         api.put("/v1/buckets/b", properties);
         store("/v1/kv/b", "k");
 
         api.request("DELETE", "/v1/kv/b?all=true");
 
-        assertThat(api.store.lists.getLast().r().of(3)).isEqualTo(replicas);
-        assertThat(api.store.gets.getLast().r().of(3)).isEqualTo(replicas);
+        assertThat(api.store.listRequests.getLast().r().resolve(3)).isEqualTo(replicas);
+        assertThat(api.store.gets.getLast().r().resolve(3)).isEqualTo(replicas);
     }
 }

@@ -24,7 +24,7 @@ class RangeRoutesTest {
     }
 
     @Test
-    void badInputIsRejectedByName() {
+    void invalidParameterIsRejectedAndNamedInTheError() {
         String range = "b@?values=true&prefix=c/&";
         String[][] cases = {
             {"b@?values=true", "values requires"},
@@ -45,17 +45,17 @@ class RangeRoutesTest {
             {"a@b", "bucket 'a@b'"},
             {"~b@?values=true&partition=0", "bucket '~b@'"}
         };
-        for (String space : List.of("/v1/kv/", "/v1/strong/")) {
-            for (String[] one : cases) {
-                RawClient.Response response = api.request("GET", space + one[0]);
-                assertThat(response.status()).as(one[0]).isEqualTo(400);
-                assertThat(response.text()).contains(one[1]);
+        for (String keySpace : List.of("/v1/kv/", "/v1/strong/")) {
+            for (String[] testCase : cases) {
+                RawClient.Response response = api.request("GET", keySpace + testCase[0]);
+                assertThat(response.status()).as(testCase[0]).isEqualTo(400);
+                assertThat(response.text()).contains(testCase[1]);
             }
         }
     }
 
     @Test
-    void anEntryIsTheObjectDocumentOfItsKey() {
+    void rangeEntryEqualsObjectDocumentReturnedByGet() {
         api.put("/v1/kv/b@/c/k", "one");
         api.put("/v1/kv/b@/c/k", "two");
 

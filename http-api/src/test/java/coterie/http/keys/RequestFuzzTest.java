@@ -34,28 +34,28 @@ class RequestFuzzTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});
 
-    private static void fuzz(Fuzz.Parser<String> parser, String... sound) {
-        Fuzz.texts(List.of(sound), parser, RequestRejectedException.class);
+    private static void fuzz(Fuzz.Parser<String> parser, String... validInput) {
+        Fuzz.texts(List.of(validInput), parser, RequestRejectedException.class);
     }
 
-    private static void fuzzJson(Fuzz.Parser<byte[]> parser, String sound) {
-        fuzz(text -> parser.parse(text.getBytes(ISO_8859_1)), sound.replace("'", "\""));
+    private static void fuzzJson(Fuzz.Parser<byte[]> parser, String validInput) {
+        fuzz(text -> parser.parse(text.getBytes(ISO_8859_1)), validInput.replace("'", "\""));
     }
 
     /** Netty lets no control character into a header's value. */
     private static MultiMap headers(String values, String... names) {
         MultiMap headers = MultiMap.caseInsensitiveMultiMap();
-        String[] each = values.replaceAll("\\p{Cntrl}", "").split("~", -1);
-        for (int i = 0; i < Math.min(each.length, names.length); i++) {
-            headers.add(names[i], each[i].strip());
+        String[] headerValues = values.replaceAll("\\p{Cntrl}", "").split("~", -1);
+        for (int i = 0; i < Math.min(headerValues.length, names.length); i++) {
+            headers.add(names[i], headerValues[i].strip());
         }
         return headers;
     }
 
     @Test
-    void targetsAreReadOrRejected() {
+    void targetsAreParsedOrRejected() {
         fuzz(
-                text -> RequestTarget.of(text).parameters(Set.of("a", "b")),
+                text -> RequestTarget.of(text).parseAllowedParameters(Set.of("a", "b")),
                 "http://h/v1/kv/b?a=%41&b",
                 "/x?a=1");
         fuzz(
@@ -66,7 +66,7 @@ class RequestFuzzTest {
         fuzz(
                 text ->
                         assertThat(KeyPath.key("/v1/kv/" + text + "/k").bucket())
-                                .isEqualTo(KeyPath.subject("/v1/kv/" + text + "/k")),
+                                .isEqualTo(KeyPath.targetBucket("/v1/kv/" + text + "/k")),
                 "b%61/a%2F%ff");
         fuzz(
                 text ->
@@ -78,7 +78,7 @@ class RequestFuzzTest {
     }
 
     @Test
-    void headersAreReadOrRejected() {
+    void headersAreParsedOrRejected() {
         fuzz(
                 text ->
                         RequestHeaders.read(
@@ -95,16 +95,16 @@ class RequestFuzzTest {
                 "3~2~strict~500~eventual",
                 "2~all");
         fuzz(
-                text -> StrongHeaders.condition(headers(text, "If-Match", "If-None-Match")),
-                StrongHeaders.tag(new Version(0xab, 7)));
+                text -> StrongKeyHeaders.condition(headers(text, "If-Match", "If-None-Match")),
+                StrongKeyHeaders.entityTag(new Version(0xab, 7)));
         fuzz(text -> Expiry.of(headers(text, "Coterie-TTL")), "36500d", "none");
         fuzz(text -> Expiry.of(headers(text, "Coterie-Expires")), "2040-02-29T23:59:59.5+01:00");
-        fuzz(text -> StrongHeaders.fence(headers(text, "Coterie-Fence")), "lock=17");
+        fuzz(text -> StrongKeyHeaders.fencingToken(headers(text, "Coterie-Fence")), "lock=17");
         fuzz(text -> MediaType.of(text).charset(), "text/plain; a=b; charset=\"utf-8\"");
         fuzz(
-                text -> AcceptHeader.objectDocument(text, "a/b"),
+                text -> AcceptHeader.prefersObjectDocument(text, "a/b"),
                 ObjectDocument.CONTENT_TYPE + ";q=0.5, a/*;q=0.25, */*");
-        fuzz(text -> HeaderValues.listsTag(text, "\"c\""), "W/\"a\", \"b\"");
+        fuzz(text -> HeaderValues.matchesEntityTag(text, "\"c\""), "W/\"a\", \"b\"");
         fuzz(AccessTokens::nameOf, "name." + "s".repeat(32));
         CausalContext context = CausalContext.of(List.of(new Dot(new Actor(1, 1), 3)), List.of());
         Fuzz.texts(
@@ -114,25 +114,27 @@ class RequestFuzzTest {
     }
 
     @Test
-    void bodiesAreReadOrRejected() {
+    void bodiesAreParsedOrRejected() {
         fuzzJson(
-                body -> KeysBody.parts(body, 100, (expiry, _) -> expiry.atMillis()),
+                body ->
+                        MultiKeyBody.parseTransactionParts(
+                                body, 100, (expiry, _) -> expiry.expiresAtMillis()),
                 "{'keys':[{'bucket':'b','key':'%41','ifAbsent':true,'ttl':'5m','json':[1]}, "
                         + "{'bucket':'b','key':'t','contentType':'text/x;charset=latin1','text':'x'}, "
                         + "{'bucket':'b','key':'c','expiresAt':'2040-01-01T00:00:00Z','base64':'AA=='}]}");
         fuzzJson(
-                body -> LockBody.take(new LockName("l"), body),
+                body -> LockBody.parseAcquire(new LockName("l"), body),
                 "{'owner':'a','ttl':'10s','wait':'1s'}");
         fuzzJson(
                 body -> MapUpdateBody.parse(body, "id", 1_000),
                 "{'increment':{'n':-1},'add':{'s':['a']},'assign':{'r':[1]},'clear':['f']}");
-        fuzzJson(LockBody::token, "{'token':17}");
-        fuzzJson(body -> MemberPatch.of(Json.object(body)), "{'weight':2,'zone':'a'}");
+        fuzzJson(LockBody::parseToken, "{'token':17}");
+        fuzzJson(body -> MemberPatch.of(Json.parseObject(body)), "{'weight':2,'zone':'a'}");
         fuzzJson(
-                body -> BucketRoutes.properties(Json.object(body), 3),
+                body -> BucketRoutes.parseProperties(Json.parseObject(body), 3),
                 "{'n':3,'r':2,'w':'all','quorum':'strict','conflict':'siblings','ttl':'1h','changes':'7d'}");
         fuzzJson(
-                body -> TokenRoutes.credential("a", Json.object(body)),
+                body -> TokenRoutes.parseCredential("a", Json.parseObject(body)),
                 "{'roles':['read:a*','admin'],'certificate':true}");
     }
 }

@@ -17,61 +17,66 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** How a session is asked for, and what does not go with it. */
 class SessionRoutesTest {
 
-    private static final String K = "/v1/kv/b/k";
+    private static final String KEY_PATH = "/v1/kv/b/k";
     private static final String SESSION = "Coterie-Consistency: session";
 
     @AutoClose private final ApiServer api = new ApiServer(3);
 
     @ParameterizedTest
     @ValueSource(strings = {SESSION, "Coterie-Session: anything"})
-    void eitherHeaderAsksForOne(String header) {
-        assertThat(api.put(K, "x", header, "Coterie-W: all").header("Coterie-Session"))
+    void eitherHeaderRequestsSessionConsistency(String header) {
+        assertThat(api.put(KEY_PATH, "x", header, "Coterie-W: all").header("Coterie-Session"))
                 .isEqualTo("1");
-        assertThat(api.request("GET", K, header, "Coterie-Quorum: strict").text()).isEqualTo("x");
+        assertThat(api.request("GET", KEY_PATH, header, "Coterie-Quorum: strict").text())
+                .isEqualTo("x");
 
         assertThat(api.store.puts.getLast().kind()).isEqualTo(Quorum.Kind.SESSION);
         assertThat(api.store.gets.getLast().kind()).isEqualTo(Quorum.Kind.SESSION);
-        assertThat(api.request("GET", K).header("Coterie-Session")).isNull();
+        assertThat(api.request("GET", KEY_PATH).header("Coterie-Session")).isNull();
     }
 
     @Test
-    void nothingMayWeakenIt() {
+    void optionsThatWeakenSessionAreRejected() {
         assertProblem(
-                api.put(K, "x", SESSION, "Coterie-W: one"),
+                api.put(KEY_PATH, "x", SESSION, "Coterie-W: one"),
                 400,
                 "invalid-quorum",
                 "Coterie-W is 1",
                 "at least 2");
         for (String header : List.of("Coterie-R: 1", "Coterie-N: 3", "Coterie-Quorum: sloppy")) {
             assertProblem(
-                    api.request("GET", K, SESSION, header),
+                    api.request("GET", KEY_PATH, SESSION, header),
                     400,
                     "invalid-quorum",
                     header.substring(0, header.indexOf(':')));
         }
         assertProblem(
-                api.request("GET", K + "?replica=n1", SESSION), 400, "bad-request", "?replica=");
+                api.request("GET", KEY_PATH + "?replica=n1", SESSION),
+                400,
+                "bad-request",
+                "?replica=");
         assertProblem(api.request("GET", "/v1/kv/b", SESSION), 400, "bad-request", "a listing");
         assertProblem(
-                api.request("GET", K, "Coterie-Session: 1", "Coterie-Consistency: eventual"),
+                api.request("GET", KEY_PATH, "Coterie-Session: 1", "Coterie-Consistency: eventual"),
                 400,
                 "bad-request",
                 "with Coterie-Session");
     }
 
     @Test
-    void withoutAMajorityItSaysWhatGoesOn() {
+    void sessionWithoutMajorityFailsWithAdvice() {
         for (Failure failure :
                 List.of(
                         new Failure.NoLease(FakeStore.N1),
                         new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE))) {
             api.store.nextRead = failure;
-            assertProblem(api.request("GET", K, SESSION), 503, "quorum-not-met", "retry without");
+            assertProblem(
+                    api.request("GET", KEY_PATH, SESSION), 503, "quorum-not-met", "retry without");
         }
     }
 
     @Test
-    void aBucketShowsEachEarlierNUntilItIsToldToForget() {
+    void bucketReportsPreviousReplicaCountsUntilTheyAreExplicitlyCleared() {
         String bucket = "/v1/buckets/b";
         api.store.propose(new Command.SetStrongCopies(3), 1, _ -> {});
         api.put(bucket, "{\"n\":5}");

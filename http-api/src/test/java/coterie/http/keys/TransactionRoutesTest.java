@@ -32,9 +32,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What the bodies of transactions and snapshots come to, and how their outcomes are told. */
 class TransactionRoutesTest {
 
-    private static final String T = "/v1/transactions/t1";
-    private static final Key K = Key.of("b", new byte[] {'k'});
-    private static final String CHECK = "{'bucket':'b','key':'k','ifVersion':'a-1'}";
+    private static final String TRANSACTION_PATH = "/v1/transactions/t1";
+    private static final Key KEY = Key.of("b", new byte[] {'k'});
+    private static final String CHECK_ENTRY = "{'bucket':'b','key':'k','ifVersion':'a-1'}";
 
     private final FakeStrongKeys strong = new FakeStrongKeys();
 
@@ -44,9 +44,9 @@ class TransactionRoutesTest {
         return ("{'keys':[" + entries + "]}").replace('\'', '"');
     }
 
-    private static String entries(int count, String more) {
+    private static String entries(int count, String extraFields) {
         return IntStream.range(0, count)
-                .mapToObj(i -> "{'bucket':'b','key':'k" + i + "'" + more + "}")
+                .mapToObj(i -> "{'bucket':'b','key':'k" + i + "'" + extraFields + "}")
                 .collect(Collectors.joining(","));
     }
 
@@ -64,30 +64,34 @@ class TransactionRoutesTest {
                 "'base64':'aGk='|application/octet-stream|hi",
                 "'base64':'aGk=','contentType':'image/png'|image/png|hi"
             })
-    void aValueKeepsItsBytes(String value, String type, String bytes) {
-        for (String mark : List.of("", "\uFEFF")) {
-            RawClient.Response answer =
-                    api.put(T, mark + body("{" + value + " ,'bucket':'b','key':'%6B'}"));
+    void embeddedValueIsParsedToItsExactBytes(String value, String type, String bytes) {
+        for (String byteOrderMark : List.of("", "\uFEFF")) {
+            RawClient.Response response =
+                    api.put(
+                            TRANSACTION_PATH,
+                            byteOrderMark + body("{" + value + " ,'bucket':'b','key':'%6B'}"));
 
-            assertThat(answer.text()).isEqualTo("{\"version\":\"c0ffee-0\"}");
+            assertThat(response.text()).isEqualTo("{\"version\":\"c0ffee-0\"}");
             assertThat(strong.transactions().getLast().parts())
                     .containsExactly(
                             new Part(
-                                    K,
+                                    KEY,
                                     Condition.Always.ALWAYS,
                                     new Content(type, bytes.replace('\'', '"').getBytes(UTF_8))));
         }
     }
 
     @Test
-    void aKeyMayBeCheckedOrDeleted() {
-        api.put(T, body(CHECK + ",{'bucket':'c','key':'k','ifAbsent':true,'delete':true}"));
+    void checkOnlyAndDeleteEntriesAreParsed() {
+        api.put(
+                TRANSACTION_PATH,
+                body(CHECK_ENTRY + ",{'bucket':'c','key':'k','ifAbsent':true,'delete':true}"));
 
         assertThat(strong.transactions().getLast().parts())
                 .containsExactly(
-                        new Part(K, new Condition.Unchanged(new Version(10, 1)), null),
+                        new Part(KEY, new Condition.Unchanged(new Version(10, 1)), null),
                         new Part(
-                                Key.of("c", K.bytes()),
+                                Key.of("c", KEY.bytes()),
                                 Condition.Absent.ABSENT,
                                 Tombstone.TOMBSTONE));
     }
@@ -117,107 +121,140 @@ class TransactionRoutesTest {
                 "{'bucket':'b','key':'x','text':'','contentType':'\\u0000expiring'}|printable",
                 "'/v1/kv/b/x'|must be an object"
             })
-    void aWrongEntryIsNamed(String entry, String words) {
-        assertProblem(api.put(T, body(CHECK + "," + entry)), 400, "bad-request", "keys[1]", words);
+    void invalidEntryIsRejectedWithItsIndex(String entry, String expectedDetail) {
+        assertProblem(
+                api.put(TRANSACTION_PATH, body(CHECK_ENTRY + "," + entry)),
+                400,
+                "bad-request",
+                "keys[1]",
+                expectedDetail);
         assertThat(strong.transactions()).isEmpty();
     }
 
     @Test
-    void aBodyThatIsCutShortAnywhereIsRejectedAndCountsNoMore() {
-        String whole = body(CHECK + "," + entries(4, ",'json':[1,'x']"));
-        for (int length = 0; length < whole.length(); length++) {
-            assertProblem(api.put(T, whole.substring(0, length)), 400, "bad-request");
+    void truncatedBodyIsRejectedAndReleasesItsQuota() {
+        String completeBody = body(CHECK_ENTRY + "," + entries(4, ",'json':[1,'x']"));
+        for (int length = 0; length < completeBody.length(); length++) {
+            assertProblem(
+                    api.put(TRANSACTION_PATH, completeBody.substring(0, length)),
+                    400,
+                    "bad-request");
         }
-        assertProblem(api.put(T, whole + whole), 400, "bad-request", "unexpected text follows");
-        assertThat(api.put(T, whole).status()).isEqualTo(200);
-        assertThatThrownBy(() -> KeysBody.keys(whole.getBytes(StandardCharsets.UTF_16)))
+        assertProblem(
+                api.put(TRANSACTION_PATH, completeBody + completeBody),
+                400,
+                "bad-request",
+                "unexpected text follows");
+        assertThat(api.put(TRANSACTION_PATH, completeBody).status()).isEqualTo(200);
+        assertThatThrownBy(() ->
+                        MultiKeyBody.parseSnapshotKeys(
+                                completeBody.getBytes(StandardCharsets.UTF_16)))
                 .hasMessageContaining("UTF-8");
     }
 
     @Test
-    void theLimitsAreNamed() {
-        assertThat(api.put(T, body(entries(128, ""))).status()).isEqualTo(200);
+    void limitViolationsAreRejectedWithTheLimit() {
+        assertThat(api.put(TRANSACTION_PATH, body(entries(128, ""))).status()).isEqualTo(200);
         assertProblem(
-                api.put(T, body(entries(129, ""))), 400, "bad-request", "129 keys", "1 to 128");
-        assertProblem(api.put(T, body("")), 400, "bad-request", "0 keys");
-        assertProblem(api.put(T + "%20", body(CHECK)), 400, "bad-request", "'t1 '", "1 to 64");
+                api.put(TRANSACTION_PATH, body(entries(129, ""))),
+                400,
+                "bad-request",
+                "129 keys",
+                "1 to 128");
+        assertProblem(api.put(TRANSACTION_PATH, body("")), 400, "bad-request", "0 keys");
         assertProblem(
-                api.put(T, body(CHECK), "If-None-Match: *"), 400, "bad-request", "If-None-Match");
+                api.put(TRANSACTION_PATH + "%20", body(CHECK_ENTRY)),
+                400,
+                "bad-request",
+                "'t1 '",
+                "1 to 64");
         assertProblem(
-                api.put(T, body(CHECK), "Coterie-Fence: job=1"),
+                api.put(TRANSACTION_PATH, body(CHECK_ENTRY), "If-None-Match: *"),
+                400,
+                "bad-request",
+                "If-None-Match");
+        assertProblem(
+                api.put(TRANSACTION_PATH, body(CHECK_ENTRY), "Coterie-Fence: job=1"),
                 400,
                 "bad-request",
                 "has never been acquired");
         assertProblem(
-                api.put(T, body(entries(1, ",'text':'" + "x".repeat(1_001) + "'"))),
+                api.put(TRANSACTION_PATH, body(entries(1, ",'text':'" + "x".repeat(1_001) + "'"))),
                 413,
                 "value-too-large",
                 "'b/k0'",
                 "1000");
         String mebibyte = ",'text':'" + "x".repeat(1 << 20) + "'";
         assertThat(
-                        KeysBody.parts(
+                        MultiKeyBody.parseTransactionParts(
                                 body(entries(4, mebibyte)).getBytes(UTF_8),
                                 1 << 20,
                                 (_, _) -> Value.NEVER))
                 .hasSize(4);
         assertThatThrownBy(() ->
-                        KeysBody.parts(
+                        MultiKeyBody.parseTransactionParts(
                                 body(entries(5, mebibyte)).getBytes(UTF_8),
                                 1 << 20,
                                 (_, _) -> Value.NEVER))
                 .hasMessageContaining("4194304");
     }
 
-    private RawClient.Response ending(TransactionOutcome outcome) {
-        strong.decisions.add(outcome);
-        return api.put(T, body(CHECK));
+    private RawClient.Response responseFor(TransactionOutcome outcome) {
+        strong.nextTransactionOutcomes.add(outcome);
+        return api.put(TRANSACTION_PATH, body(CHECK_ENTRY));
     }
 
     @Test
-    void eachOutcomeSaysWhichKeyAndWhetherItIsFinal() {
-        RawClient.Response other =
-                ending(
-                        new TransactionOutcome.Refused(
-                                K, new StrongOutcome.ConditionFailed(new Version(10, 2))));
-        assertProblem(other, 412, "precondition-failed", "ifVersion is a-1");
-        assertThat(other.text()).endsWith("\"version\":\"a-2\",\"bucket\":\"b\",\"key\":\"k\"}");
+    void failedOutcomesReportTheirKeyAndWhetherToRetry() {
+        RawClient.Response versionMismatch =
+                responseFor(
+                        new TransactionOutcome.Rejected(
+                                KEY, new StrongOutcome.ConditionFailed(new Version(10, 2))));
+        assertProblem(versionMismatch, 412, "precondition-failed", "ifVersion is a-1");
+        assertThat(versionMismatch.text())
+                .endsWith("\"version\":\"a-2\",\"bucket\":\"b\",\"key\":\"k\"}");
         assertProblem(
-                ending(new TransactionOutcome.Refused(K, new StrongOutcome.ConditionFailed(null))),
+                responseFor(
+                        new TransactionOutcome.Rejected(
+                                KEY, new StrongOutcome.ConditionFailed(null))),
                 412,
                 "precondition-failed",
                 "no value under 'b/k'");
         assertProblem(
-                ending(
-                        new TransactionOutcome.Refused(
-                                K, new StrongOutcome.Fenced(new FencingToken("job", 2)))),
+                responseFor(
+                        new TransactionOutcome.Rejected(
+                                KEY, new StrongOutcome.Fenced(new FencingToken("job", 2)))),
                 412,
                 "fenced",
                 "token 2");
-        assertProblem(ending(StrongOutcome.IdInUse.ID_IN_USE), 409, "id-in-use", "'t1'");
-        RawClient.Response contended = ending(new Failure.Contended(K));
+        assertProblem(responseFor(StrongOutcome.IdInUse.ID_IN_USE), 409, "id-in-use", "'t1'");
+        RawClient.Response contended = responseFor(new Failure.Contended(KEY));
         assertProblem(contended, 503, "contended", "'b/k'", "send the same request again");
         assertThat(contended.json().path("outcome").asText()).isEqualTo("unknown");
     }
 
     @Test
-    void aSnapshotShowsTheKeysInTheOrderAsked() {
+    void snapshotReturnsKeysInRequestOrder() {
         api.put("/v1/strong/b/k", "1.10", "Content-Type: application/json");
-        String asked = body("{'bucket':'b','key':'none'},{'bucket':'b','key':'k'}");
+        String requestBody = body("{'bucket':'b','key':'none'},{'bucket':'b','key':'k'}");
 
-        assertThat(api.send("POST", "/v1/snapshot", asked).text())
+        assertThat(api.send("POST", "/v1/snapshot", requestBody).text())
                 .isEqualTo(
                         body(
                                 "{'bucket':'b','key':'none'},{'bucket':'b','key':'k',"
                                         + "'version':'c0ffee-1','contentType':'application/json','json':1.10}"));
         assertProblem(
-                api.send("POST", "/v1/snapshot", body(CHECK)), 400, "bad-request", "'ifVersion'");
+                api.send("POST", "/v1/snapshot", body(CHECK_ENTRY)),
+                400,
+                "bad-request",
+                "'ifVersion'");
         assertProblem(
-                api.send("POST", "/v1/snapshot", asked, "Coterie-Fence: job=1"),
+                api.send("POST", "/v1/snapshot", requestBody, "Coterie-Fence: job=1"),
                 400,
                 "bad-request",
                 "snapshot");
         strong.nextSnapshot = SnapshotOutcome.TooLarge.TOO_LARGE;
-        assertProblem(api.send("POST", "/v1/snapshot", asked), 413, "value-too-large", "16777216");
+        assertProblem(
+                api.send("POST", "/v1/snapshot", requestBody), 413, "value-too-large", "16777216");
     }
 }

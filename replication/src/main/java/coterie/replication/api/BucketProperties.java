@@ -51,8 +51,8 @@ public record BucketProperties(
     public static final BucketProperties DEFAULT =
             new BucketProperties(
                     3,
-                    ReplicaCount.Word.QUORUM,
-                    ReplicaCount.Word.QUORUM,
+                    ReplicaCount.Symbolic.QUORUM,
+                    ReplicaCount.Symbolic.QUORUM,
                     Quorum.Kind.SLOPPY,
                     Conflict.SIBLINGS);
 
@@ -61,12 +61,12 @@ public record BucketProperties(
      *     acknowledgements is
      */
     public BucketProperties {
-        if (n < 1 || n > StoredRecord.MAX_COPIES) {
+        if (n < 1 || n > StoredRecord.MAX_REPLICA_COUNT) {
             throw new IllegalArgumentException(
-                    "n " + n + " is not in 1 to " + StoredRecord.MAX_COPIES);
+                    "n " + n + " is not in 1 to " + StoredRecord.MAX_REPLICA_COUNT);
         }
-        check("r", r, n);
-        check("w", w, n);
+        requireAtMostN("r", r, n);
+        requireAtMostN("w", w, n);
         if (ttlMillis != 0 && (ttlMillis < MIN_TTL_MILLIS || ttlMillis > MAX_TTL_MILLIS)) {
             throw new IllegalArgumentException("a time to live of " + ttlMillis + " ms");
         }
@@ -88,14 +88,14 @@ public record BucketProperties(
     }
 
     /** The same, of a bucket that has had these numbers of replicas. */
-    public BucketProperties after(ReplicationFactors had) {
+    public BucketProperties withEarlierN(ReplicationFactors factors) {
         return new BucketProperties(
                 n,
                 r,
                 w,
                 kind,
                 conflict,
-                had.without(n),
+                factors.without(n),
                 ttlMillis,
                 changesMillis,
                 feedId,
@@ -135,7 +135,7 @@ public record BucketProperties(
     }
 
     /** Whether it has a property that version 0.2.0 cannot read. */
-    public boolean isExtended() {
+    public boolean hasTtlOrFeed() {
         return ttlMillis != 0 || changesMillis != 0;
     }
 
@@ -143,26 +143,27 @@ public record BucketProperties(
      * The bucket's r, raised if necessary so that a read overlaps every write that w primaries
      * stored, also under an earlier n.
      *
-     * @param members how many members may hold partitions
+     * @param memberCount how many members may hold partitions
      */
-    public ReplicaCount overlappingR(int members) {
-        int replicas = Math.min(n, members);
-        int holders = w.of(replicas);
+    public ReplicaCount overlappingR(int memberCount) {
+        int replicas = Math.min(n, memberCount);
+        int minReplicasWithWrite = w.resolve(replicas);
         for (int earlier : earlierN.values()) {
-            int before = Math.min(earlier, members);
-            holders =
+            int earlierReplicas = Math.min(earlier, memberCount);
+            minReplicasWithWrite =
                     Math.min(
-                            holders,
-                            Math.min(w.of(before), before) - Math.max(0, before - replicas));
+                            minReplicasWithWrite,
+                            Math.min(w.resolve(earlierReplicas), earlierReplicas)
+                                    - Math.max(0, earlierReplicas - replicas));
         }
-        int required = replicas - Math.max(1, holders) + 1;
-        if (r.of(replicas) > replicas) {
-            return ReplicaCount.Word.ALL;
+        int required = replicas - Math.max(1, minReplicasWithWrite) + 1;
+        if (r.resolve(replicas) > replicas) {
+            return ReplicaCount.Symbolic.ALL;
         }
-        return r.of(replicas) >= required ? r : new ReplicaCount.Exactly(required);
+        return r.resolve(replicas) >= required ? r : new ReplicaCount.Exactly(required);
     }
 
-    private static void check(String name, ReplicaCount count, int n) {
+    private static void requireAtMostN(String name, ReplicaCount count, int n) {
         if (count instanceof ReplicaCount.Exactly exactly
                 && (exactly.value() < 1 || exactly.value() > n)) {
             throw new IllegalArgumentException(

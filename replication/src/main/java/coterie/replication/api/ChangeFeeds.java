@@ -17,8 +17,12 @@ public interface ChangeFeeds {
      * Signals that a key should be read again: when a replica first responds with another stamp
      * than the known one, and whenever the key changes on a replica. The key needs no feed.
      *
-     * @param known the stamp of what the caller has read, or null if it cannot tell
+     * @param knownStamp the stamp of what the caller has read, or null if it cannot tell
      */
     Runnable watch(
-            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal);
+            Key key,
+            boolean isStrong,
+            @Nullable Stamp knownStamp,
+            long waitNanos,
+            Runnable onChange);
 }

@@ -37,7 +37,7 @@ public sealed interface Failure
         }
 
         /** The same, where it was the node's own lease that was missing in the end. */
-        public QuorumNotMet withoutLease(NodeId node) {
+        public QuorumNotMet withExpiredLease(NodeId node) {
             List<ReplicaReport> reports = new ArrayList<>(replicas);
             reports.removeIf(report -> report.replica().node().equals(node));
             reports.add(new ReplicaReport(Target.primary(node), ReplicaState.NO_LEASE));

@@ -16,13 +16,13 @@ import java.util.zip.CRC32C;
 /**
  * A consumer's position in a change feed, which any node can continue from.
  *
- * @param millis the cluster time at which the consumer began or last caught up
+ * @param caughtUpAtMillis the cluster time at which the consumer began or last caught up
  * @param shardCounts the number of shards of each member, as last heard
  * @param positions how far each shard's rows have been passed
  */
 public record FeedCursor(
         long feedId,
-        long millis,
+        long caughtUpAtMillis,
         SortedMap<NodeId, Integer> shardCounts,
         SortedMap<ShardId, ChangePosition> positions) {
     /** The most characters of a cursor, which must fit a request's headers. */
@@ -44,16 +44,16 @@ public record FeedCursor(
         Output out = new Output();
         out.u8(FORMAT);
         out.u64(feedId);
-        out.u64(millis);
+        out.u64(caughtUpAtMillis);
         shardCounts.forEach((member, count) -> {
-            SortedMap<ShardId, ChangePosition> own =
+            SortedMap<ShardId, ChangePosition> memberPositions =
                     positions.subMap(new ShardId(member, 0), new ShardId(member, count));
             out.text(member.value());
             out.u8(count - 1);
-            out.varint(own.size());
-            own.forEach((shard, position) -> {
+            out.varint(memberPositions.size());
+            memberPositions.forEach((shard, position) -> {
                 out.u8(shard.index());
-                ChangeCodec.put(out, position);
+                ChangeCodec.encode(out, position);
             });
         });
         out.u32(checksum(out.array(), out.size(), filter));
@@ -82,8 +82,8 @@ public record FeedCursor(
         while (in.remaining() > 0) {
             NodeId member = new NodeId(in.text());
             cursor.shardCounts.put(member, in.u8() + 1);
-            for (int left = in.count(Long.BYTES); left > 0; left--) {
-                cursor.positions.put(new ShardId(member, in.u8()), ChangeCodec.position(in));
+            for (int remaining = in.count(Long.BYTES); remaining > 0; remaining--) {
+                cursor.positions.put(new ShardId(member, in.u8()), ChangeCodec.decodePosition(in));
             }
         }
         return cursor;
@@ -91,7 +91,7 @@ public record FeedCursor(
 
     private static int checksum(byte[] bytes, int length, ChangeFilter filter) {
         Output out = new Output();
-        ChangeCodec.put(out, filter);
+        ChangeCodec.encode(out, filter);
         CRC32C checksum = new CRC32C();
         checksum.update(bytes, 0, length);
         checksum.update(out.toBytes());

@@ -18,18 +18,21 @@ public sealed interface FeedOutcome permits FeedOutcome.Events, FeedOutcome.Reje
     /**
      * The state of a key.
      *
-     * @param ordinary the read of an ordinary key, or null
-     * @param strong the value of a strong key, or null
+     * @param ordinaryValue the read of an ordinary key, or null
+     * @param strongValue the value of a strong key, or null
      */
     record Event(
-            Key key, ReadOutcome.@Nullable Read ordinary, StrongOutcome.@Nullable Found strong) {
+            Key key,
+            ReadOutcome.@Nullable Read ordinaryValue,
+            StrongOutcome.@Nullable Found strongValue) {
         public boolean isDeleted() {
-            return strong == null && (ordinary == null || ordinary.siblings().isAbsent());
+            return strongValue == null
+                    && (ordinaryValue == null || ordinaryValue.siblings().isAbsent());
         }
 
         public long sizeBytes() {
-            return (ordinary == null ? 0 : ordinary.siblings().sizeBytes())
-                    + (strong == null ? 0 : strong.content().sizeBytes());
+            return (ordinaryValue == null ? 0 : ordinaryValue.siblings().sizeBytes())
+                    + (strongValue == null ? 0 : strongValue.content().sizeBytes());
         }
     }
 

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A request for one page of a change feed.
  *
  * @param since where to continue, or null to begin
- * @param skipsPast whether a consumer that begins wants only the writes from now on
+ * @param startsFromNow whether a consumer that begins wants only the writes from now on
  * @param limit the maximum number of events, 1 to {@link #MAX_EVENTS}
  * @param waitNanos how long to wait for a first event
  * @param timeoutNanos the timeout of each pass over the replicas
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record FeedRequest(
         ChangeFilter filter,
         @Nullable FeedCursor since,
-        boolean skipsPast,
+        boolean startsFromNow,
         int limit,
         long waitNanos,
         long timeoutNanos) {
@@ -27,7 +27,7 @@ public record FeedRequest(
     }
 
     /** The same request with another wait. */
-    public FeedRequest waiting(long nanos) {
-        return new FeedRequest(filter, since, skipsPast, limit, nanos, timeoutNanos);
+    public FeedRequest withWait(long nanos) {
+        return new FeedRequest(filter, since, startsFromNow, limit, nanos, timeoutNanos);
     }
 }

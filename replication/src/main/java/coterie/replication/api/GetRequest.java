@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A client's read.
  *
  * @param key the key
- * @param atLeast the context that the response must include, or null
+ * @param minContext the context that the response must include, or null
  * @param n the N asked for, or null for the bucket's
  * @param r the R asked for, or null for the bucket's
  * @param kind the kind of quorum asked for, or null for the bucket's
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record GetRequest(
         Key key,
-        @Nullable CausalContext atLeast,
+        @Nullable CausalContext minContext,
         @Nullable Integer n,
         @Nullable ReplicaCount r,
         Quorum.@Nullable Kind kind,
@@ -27,21 +27,21 @@ public record GetRequest(
     /** One that is not traced. */
     public GetRequest(
             Key key,
-            @Nullable CausalContext atLeast,
+            @Nullable CausalContext minContext,
             @Nullable Integer n,
             @Nullable ReplicaCount r,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
-        this(key, atLeast, n, r, kind, timeoutNanos, null);
+        this(key, minContext, n, r, kind, timeoutNanos, null);
     }
 
     /** The same read, whose answer must include just this, with so much time left. */
-    public GetRequest including(CausalContext seen, long remainingNanos) {
-        return new GetRequest(key, seen, n, r, kind, remainingNanos, trace);
+    public GetRequest withMinContext(CausalContext context, long remainingNanos) {
+        return new GetRequest(key, context, n, r, kind, remainingNanos, trace);
     }
 
     /** The same read, with so much time left. */
-    public GetRequest within(long remainingNanos) {
-        return new GetRequest(key, atLeast, n, r, kind, remainingNanos, trace);
+    public GetRequest withTimeout(long remainingNanos) {
+        return new GetRequest(key, minContext, n, r, kind, remainingNanos, trace);
     }
 }

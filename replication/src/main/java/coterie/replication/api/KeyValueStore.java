@@ -19,7 +19,7 @@ public interface KeyValueStore {
     void put(PutRequest request, Consumer<WriteOutcome> listener);
 
     /** Reads what one member holds and nothing else. It repairs nothing. */
-    void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener);
+    void readReplica(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener);
 
     /** Lists the live keys of a bucket, each partition answered by one replica. */
     void list(ListRequest request, Consumer<ListOutcome> listener);

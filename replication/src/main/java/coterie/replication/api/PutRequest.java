@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client's write to an ordinary key.
  *
- * @param seen the client's context, or null for none
- * @param latestMillis the greatest write time that the client has seen, or null; used only with
- *     last-write-wins
+ * @param context the client's context, or null for none
+ * @param latestWriteMillis the greatest write time that the client has seen, or null; used only
+ *     with last-write-wins
  * @param n the N asked for, or null for the bucket's
  * @param w the W asked for, or null for the bucket's
  * @param kind the kind of quorum asked for, or null for the bucket's
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 public record PutRequest(
         Key key,
         KeyWrite action,
-        @Nullable CausalContext seen,
-        @Nullable Long latestMillis,
+        @Nullable CausalContext context,
+        @Nullable Long latestWriteMillis,
         @Nullable Integer n,
         @Nullable ReplicaCount w,
         Quorum.@Nullable Kind kind,
@@ -32,31 +32,32 @@ public record PutRequest(
     public PutRequest(
             Key key,
             Value value,
-            @Nullable CausalContext seen,
+            @Nullable CausalContext context,
             @Nullable Integer n,
             @Nullable ReplicaCount w,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
-        this(key, new KeyWrite.Store(value), seen, null, n, w, kind, timeoutNanos, null);
+        this(key, new KeyWrite.Store(value), context, null, n, w, kind, timeoutNanos, null);
     }
 
     /** The same with so much time. */
-    public PutRequest within(long nanos) {
-        return new PutRequest(key, action, seen, latestMillis, n, w, kind, nanos, trace);
+    public PutRequest withTimeout(long nanos) {
+        return new PutRequest(key, action, context, latestWriteMillis, n, w, kind, nanos, trace);
     }
 
     /** The same, as from a client that has seen this context and this write time. */
-    public PutRequest having(CausalContext context, @Nullable Long millis) {
-        return new PutRequest(key, action, context, millis, n, w, kind, timeoutNanos, trace);
+    public PutRequest withContext(CausalContext newContext, @Nullable Long millis) {
+        return new PutRequest(key, action, newContext, millis, n, w, kind, timeoutNanos, trace);
     }
 
     /** The same, as from a client that has seen this write time. */
-    public PutRequest after(long millis) {
-        return new PutRequest(key, action, seen, millis, n, w, kind, timeoutNanos, trace);
+    public PutRequest withLatestWriteMillis(long millis) {
+        return new PutRequest(key, action, context, millis, n, w, kind, timeoutNanos, trace);
     }
 
     /** The same write, followed by the trace. */
-    public PutRequest tracedBy(RequestTrace follower) {
-        return new PutRequest(key, action, seen, latestMillis, n, w, kind, timeoutNanos, follower);
+    public PutRequest withTrace(RequestTrace newTrace) {
+        return new PutRequest(
+                key, action, context, latestWriteMillis, n, w, kind, timeoutNanos, newTrace);
     }
 }

@@ -28,7 +28,7 @@ public record Quorum(int n, int required, Kind kind) {
     }
 
     public Quorum {
-        if (n < 1 || n > StoredRecord.MAX_COPIES || required < 1 || required > n) {
+        if (n < 1 || n > StoredRecord.MAX_REPLICA_COUNT || required < 1 || required > n) {
             throw new IllegalArgumentException("no quorum: " + required + " of " + n);
         }
     }
@@ -37,7 +37,7 @@ public record Quorum(int n, int required, Kind kind) {
      * Whether any two such quorums share a replica, so that reads that write back never go back in
      * time: a majority of primaries.
      */
-    public boolean overlapsItself() {
+    public boolean isStrictMajority() {
         return !isSloppy() && 2 * required > n;
     }
 

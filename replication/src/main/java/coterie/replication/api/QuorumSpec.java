@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * The quorum that a request asks for, before it is resolved against the number of members. That
  * number can change while the request is in flight.
  *
- * @param n the number of replicas of the key, 1 to {@value StoredRecord#MAX_COPIES}, capped at the
- *     current number of members
+ * @param n the number of replicas of the key, 1 to {@value StoredRecord#MAX_REPLICA_COUNT}, capped
+ *     at the current number of members
  * @param count how many of them must respond
  * @param kind whose responses count
  * @param earlierN other values of N, of each of which a majority must also respond: two of the
@@ -20,9 +20,11 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
      * @throws IllegalArgumentException where N is out of range, or a number of answers is below 1
      */
     public QuorumSpec {
-        boolean isFitting =
-                n >= 1 && n <= StoredRecord.MAX_COPIES && (count.of(n) >= 1 && count.of(n) <= n);
-        if (!isFitting) {
+        boolean isValid =
+                n >= 1
+                        && n <= StoredRecord.MAX_REPLICA_COUNT
+                        && (count.resolve(n) >= 1 && count.resolve(n) <= n);
+        if (!isValid) {
             throw new IllegalArgumentException("no terms: " + count + " of " + n);
         }
     }
@@ -41,22 +43,22 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
      * @param defaultCount the bucket's r or w, which counts as N where it is greater
      * @param bucket the bucket's properties; its n counts as the number of members where it is
      *     greater
-     * @param members how many members may hold partitions
+     * @param memberCount how many members may hold partitions
      * @return the terms, or null if N, R or W is out of range
      */
-    public static @Nullable QuorumSpec settle(
+    public static @Nullable QuorumSpec fromRequest(
             @Nullable Integer n,
             @Nullable ReplicaCount count,
             Quorum.@Nullable Kind kind,
             ReplicaCount defaultCount,
             BucketProperties bucket,
-            int members) {
-        int most = Math.min(members, StoredRecord.MAX_COPIES);
-        int replicas = n != null ? n : Math.min(bucket.n(), most);
-        if (replicas < 1 || replicas > most) {
+            int memberCount) {
+        int maxReplicas = Math.min(memberCount, StoredRecord.MAX_REPLICA_COUNT);
+        int replicas = n != null ? n : Math.min(bucket.n(), maxReplicas);
+        if (replicas < 1 || replicas > maxReplicas) {
             return null;
         }
-        int required = count != null ? count.of(replicas) : 1;
+        int required = count != null ? count.resolve(replicas) : 1;
         if (required < 1 || required > replicas) {
             return null;
         }
@@ -64,17 +66,17 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
         if (isSession && (n != null || (count != null && 2 * required <= replicas))) {
             return null;
         }
-        int wished = n != null ? n : bucket.n();
+        int requestedN = n != null ? n : bucket.n();
         return new QuorumSpec(
-                wished,
-                count != null ? count : standard(defaultCount, wished),
+                requestedN,
+                count != null ? count : capAtN(defaultCount, requestedN),
                 kind != null ? kind : bucket.kind(),
                 isSession ? bucket.earlierN() : ReplicationFactors.NONE);
     }
 
     /** The same, and a majority by each of these. */
-    public QuorumSpec alsoBy(ReplicationFactors others) {
-        return new QuorumSpec(n, count, kind, others);
+    public QuorumSpec withEarlierN(ReplicationFactors factors) {
+        return new QuorumSpec(n, count, kind, factors);
     }
 
     /**
@@ -84,17 +86,17 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
     public QuorumSpec forWriteBack() {
         return kind == Quorum.Kind.SESSION || earlierN.isEmpty()
                 ? this
-                : alsoBy(ReplicationFactors.NONE);
+                : withEarlierN(ReplicationFactors.NONE);
     }
 
     /** The greatest N of all, which is how many replicas have to keep what is written. */
-    public int copies() {
+    public int maxReplicaCount() {
         return Math.max(n, earlierN.max());
     }
 
     /** What a default comes to, which counts as N where it is greater. */
-    private static ReplicaCount standard(ReplicaCount count, int n) {
-        return count.of(n) > n ? ReplicaCount.Word.ALL : count;
+    private static ReplicaCount capAtN(ReplicaCount count, int n) {
+        return count.resolve(n) > n ? ReplicaCount.Symbolic.ALL : count;
     }
 
     /**
@@ -103,14 +105,16 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
      * @param r counts as N where it is greater
      */
     public static QuorumSpec ofListing(BucketProperties bucket, ReplicaCount r) {
-        return new QuorumSpec(bucket.n(), standard(r, bucket.n()), Quorum.Kind.STRICT);
+        return new QuorumSpec(bucket.n(), capAtN(r, bucket.n()), Quorum.Kind.STRICT);
     }
 
     /** What they come to among so many members. */
-    public Quorum among(int members) {
-        int replicas = Math.min(n, members);
-        int least = kind == Quorum.Kind.SESSION ? ReplicaCount.Word.QUORUM.of(replicas) : 1;
-        return new Quorum(replicas, Math.clamp(count.of(replicas), least, replicas), kind);
+    public Quorum resolve(int memberCount) {
+        int replicas = Math.min(n, memberCount);
+        int minRequired =
+                kind == Quorum.Kind.SESSION ? ReplicaCount.Symbolic.QUORUM.resolve(replicas) : 1;
+        return new Quorum(
+                replicas, Math.clamp(count.resolve(replicas), minRequired, replicas), kind);
     }
 
     /** Whether fallbacks may stand in for primaries. */

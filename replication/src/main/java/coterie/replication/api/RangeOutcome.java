@@ -19,17 +19,20 @@ public sealed interface RangeOutcome permits RangeOutcome.Page, Failure {
 
     /** A key with its ordinary or its strong value. */
     record Entry(
-            Key key, ReadOutcome.@Nullable Read ordinary, StrongOutcome.@Nullable Found strong) {
+            Key key,
+            ReadOutcome.@Nullable Read ordinaryValue,
+            StrongOutcome.@Nullable Found strongValue) {
 
         /** Whether the key has a value, as all entries of a page do. */
         public boolean isLive() {
-            return strong != null || (ordinary != null && !ordinary.siblings().isAbsent());
+            return strongValue != null
+                    || (ordinaryValue != null && !ordinaryValue.siblings().isAbsent());
         }
 
         /** The size of its values. */
         public long sizeBytes() {
-            return (ordinary == null ? 0 : ordinary.siblings().sizeBytes())
-                    + (strong == null ? 0 : strong.content().sizeBytes());
+            return (ordinaryValue == null ? 0 : ordinaryValue.siblings().sizeBytes())
+                    + (strongValue == null ? 0 : strongValue.content().sizeBytes());
         }
     }
 }

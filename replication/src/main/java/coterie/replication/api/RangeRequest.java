@@ -33,7 +33,7 @@ public record RangeRequest(
     public static final int MAX_BYTES = 4 << 20;
 
     /** A page ends after this many deleted keys. */
-    public static final int MAX_DELETED = 10_000;
+    public static final int MAX_DELETED_KEYS_PER_PAGE = 10_000;
 
     /** Validates on the caller's thread, because an exception in a shard ends the process. */
     public RangeRequest {
@@ -45,31 +45,35 @@ public record RangeRequest(
     }
 
     public RangeRequest(
-            KeyRange keys, int limit, int maxBytes, @Nullable ReplicaCount r, long timeoutNanos) {
+            KeyRange keyRange,
+            int limit,
+            int maxBytes,
+            @Nullable ReplicaCount r,
+            long timeoutNanos) {
         this(
-                keys.bucket(),
-                keys.partition(),
-                keys.prefix(),
-                keys.from(),
-                keys.before(),
-                keys.reverse(),
+                keyRange.bucket(),
+                keyRange.partition(),
+                keyRange.prefix(),
+                keyRange.from(),
+                keyRange.before(),
+                keyRange.reverse(),
                 limit,
                 maxBytes,
                 r,
                 timeoutNanos);
     }
 
-    public KeyRange keys() {
+    public KeyRange keyRange() {
         return new KeyRange(bucket, partition, prefix, from, before, reverse);
     }
 
     /** The request for the page that follows {@link RangeOutcome.Page#next}. */
     public RangeRequest after(byte[] next) {
-        return new RangeRequest(keys().after(next), limit, maxBytes, r, timeoutNanos);
+        return new RangeRequest(keyRange().after(next), limit, maxBytes, r, timeoutNanos);
     }
 
     /** The same request with another timeout. */
-    public RangeRequest within(long nanos) {
-        return new RangeRequest(keys(), limit, maxBytes, r, nanos);
+    public RangeRequest withTimeout(long nanos) {
+        return new RangeRequest(keyRange(), limit, maxBytes, r, nanos);
     }
 }

@@ -12,32 +12,32 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
      *
      * @param siblings absent ({@link Siblings#isAbsent}) if the key was never written or only
      *     tombstones remain
-     * @param latestMillis with last-write-wins, the greatest write time of the merged record, if
-     *     any; otherwise null
+     * @param latestWriteMillis with last-write-wins, the greatest write time of the merged record,
+     *     if any; otherwise null
      */
-    record Read(Siblings siblings, QuorumReceipt evidence, @Nullable Long latestMillis)
+    record Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis)
             implements ReadOutcome {
 
         /** In a bucket that keeps siblings. */
-        public Read(Siblings siblings, QuorumReceipt evidence) {
-            this(siblings, evidence, null);
+        public Read(Siblings siblings, QuorumReceipt receipt) {
+            this(siblings, receipt, null);
         }
 
         /** What a client reads: all siblings or the last written one, unless they have expired. */
-        public Read visible(BucketProperties bucket, long nowMillis) {
+        public Read visibleToClient(BucketProperties bucket, long nowMillis) {
             boolean lastWriteWins = bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS;
             return new Read(
                     siblings.visibleAt(nowMillis, lastWriteWins),
-                    evidence,
-                    lastWriteWins ? latest() : latestMillis);
+                    receipt,
+                    lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis);
         }
 
         /** All of it, as one member holds it where the last write wins. */
-        public Read timed() {
-            return new Read(siblings, evidence, latest());
+        public Read withLatestWriteMillis() {
+            return new Read(siblings, receipt, maxSiblingWriteMillis());
         }
 
-        private @Nullable Long latest() {
+        private @Nullable Long maxSiblingWriteMillis() {
             Sibling last = siblings.lastWritten();
             return last == null ? null : last.writtenAtMillis();
         }

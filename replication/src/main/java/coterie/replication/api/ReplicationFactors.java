@@ -18,7 +18,7 @@ public record ReplicationFactors(int bits) {
      * @throws IllegalArgumentException where one is out of range
      */
     public ReplicationFactors {
-        if ((bits & 1) != 0 || bits >>> (StoredRecord.MAX_COPIES + 1) != 0) {
+        if ((bits & 1) != 0 || bits >>> (StoredRecord.MAX_REPLICA_COUNT + 1) != 0) {
             throw new IllegalArgumentException("the bits " + bits + " are no set of N");
         }
     }

@@ -24,8 +24,8 @@ public interface ReportService {
             return new Report(ReplicaState.OK, text);
         }
 
-        public static Report none(ReplicaState why) {
-            return new Report(why, "");
+        public static Report unavailable(ReplicaState state) {
+            return new Report(state, "");
         }
     }
 
@@ -36,8 +36,8 @@ public interface ReportService {
     }
 
     /** Asks a member, which may be this node. The listener is called once, on any thread. */
-    void ask(NodeId member, String topic, long timeoutNanos, Consumer<Report> listener);
+    void requestReport(NodeId member, String topic, long timeoutNanos, Consumer<Report> listener);
 
     /** Names this node's reporter. Until then the node has nothing to report. */
-    void answerBy(Reporter reporter);
+    void setReporter(Reporter reporter);
 }

@@ -24,37 +24,42 @@ public final class RequestTrace {
      *
      * @param atNanos since the request's first step
      * @param nanos until the response arrived
-     * @param answer empty if the step is not a request, as for a hedge
+     * @param response empty if the step is not a request, as for a hedge
      */
     public record Step(
-            NodeId from, NodeId to, String what, long atNanos, long nanos, String answer) {}
+            NodeId from,
+            NodeId to,
+            String description,
+            long atNanos,
+            long nanos,
+            String response) {}
 
     public List<Step> steps() {
         return steps;
     }
 
     /** Adds a step, and returns its number. */
-    public int add(NodeId from, NodeId to, String what, String answer, long nowNanos) {
+    public int add(NodeId from, NodeId to, String description, String response, long nowNanos) {
         if (steps.isEmpty()) {
             originNanos = nowNanos;
         }
-        int number = steps.size();
-        put(number, new Step(from, to, what, nowNanos - originNanos, 0, answer));
-        return number;
+        int stepIndex = steps.size();
+        put(stepIndex, new Step(from, to, description, nowNanos - originNanos, 0, response));
+        return stepIndex;
     }
 
-    public void answered(int number, String answer, long nowNanos) {
-        if (number < MAX_STEPS) {
-            Step asked = steps.get(number);
+    public void recordResponse(int stepIndex, String response, long nowNanos) {
+        if (stepIndex < MAX_STEPS) {
+            Step step = steps.get(stepIndex);
             put(
-                    number,
+                    stepIndex,
                     new Step(
-                            asked.from(),
-                            asked.to(),
-                            asked.what(),
-                            asked.atNanos(),
-                            nowNanos - originNanos - asked.atNanos(),
-                            answer));
+                            step.from(),
+                            step.to(),
+                            step.description(),
+                            step.atNanos(),
+                            nowNanos - originNanos - step.atNanos(),
+                            response));
         }
     }
 
@@ -62,29 +67,29 @@ public final class RequestTrace {
      * Adds the steps of a node that was handed the request. Clocks differ, so they are placed at
      * the hand-over.
      */
-    public void addBelow(int number, List<Step> theirs) {
-        if (number < MAX_STEPS) {
-            long handedNanos = steps.get(number).atNanos();
-            theirs.forEach(step ->
+    public void addForwardedSteps(int stepIndex, List<Step> remoteSteps) {
+        if (stepIndex < MAX_STEPS) {
+            long forwardedAtNanos = steps.get(stepIndex).atNanos();
+            remoteSteps.forEach(step ->
                     put(
                             steps.size(),
                             new Step(
                                     step.from(),
                                     step.to(),
-                                    step.what(),
-                                    handedNanos + step.atNanos(),
+                                    step.description(),
+                                    forwardedAtNanos + step.atNanos(),
                                     step.nanos(),
-                                    step.answer())));
+                                    step.response())));
         }
     }
 
-    private void put(int number, Step step) {
-        List<Step> next = new ArrayList<>(steps);
-        if (number < next.size()) {
-            next.set(number, step);
-        } else if (number < MAX_STEPS) {
-            next.add(step);
+    private void put(int stepIndex, Step step) {
+        List<Step> updatedSteps = new ArrayList<>(steps);
+        if (stepIndex < updatedSteps.size()) {
+            updatedSteps.set(stepIndex, step);
+        } else if (stepIndex < MAX_STEPS) {
+            updatedSteps.add(step);
         }
-        steps = List.copyOf(next);
+        steps = List.copyOf(updatedSteps);
     }
 }

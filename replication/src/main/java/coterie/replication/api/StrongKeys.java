@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 public interface StrongKeys {
 
     /** Reads or changes a key. */
-    void strong(StrongRequest request, Consumer<StrongOutcome> listener);
+    void execute(StrongRequest request, Consumer<StrongOutcome> listener);
 
     /** Changes several keys, all or none. */
     void transact(TransactionRequest request, Consumer<TransactionOutcome> listener);

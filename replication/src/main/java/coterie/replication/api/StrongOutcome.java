@@ -55,17 +55,17 @@ public sealed interface StrongOutcome
     /**
      * The condition did not hold, and nothing was changed.
      *
-     * @param present the version of the value that was there, or null where there was none
+     * @param currentVersion the version of the value that was there, or null where there was none
      */
-    record ConditionFailed(@Nullable Version present) implements Rejection {}
+    record ConditionFailed(@Nullable Version currentVersion) implements Rejection {}
 
     /**
      * The key is fenced, and the request had a lower fencing token or one of another lock. Nothing
      * was changed.
      *
-     * @param by the highest fencing token that the key has seen
+     * @param highestToken the highest fencing token that the key has seen
      */
-    record Fenced(FencingToken by) implements Rejection {}
+    record Fenced(FencingToken highestToken) implements Rejection {}
 
     /** Another change of the key, or another transaction, has had this id. Nothing was changed. */
     enum IdInUse implements StrongOutcome, TransactionOutcome {

@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
  * A request for a strong key. Strong keys have a key space separate from that of {@link GetRequest}
  * and {@link PutRequest}.
  *
- * @param fence the request's fencing token, or null. Fencing is optional: a request without a token
- *     passes, whichever tokens the key has seen
+ * @param fencingToken the request's fencing token, or null. Fencing is optional: a request without
+ *     a token passes, whichever tokens the key has seen
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  * @param trace records the request's steps, or null
  */
 public record StrongRequest(
         Key key,
         Action action,
-        @Nullable FencingToken fence,
+        @Nullable FencingToken fencingToken,
         long timeoutNanos,
         @Nullable RequestTrace trace) {
 
@@ -34,8 +34,9 @@ public record StrongRequest(
     public static final int MAX_VALUE_BYTES = 4 << 20;
 
     /** One that is not traced. */
-    public StrongRequest(Key key, Action action, @Nullable FencingToken fence, long timeoutNanos) {
-        this(key, action, fence, timeoutNanos, null);
+    public StrongRequest(
+            Key key, Action action, @Nullable FencingToken fencingToken, long timeoutNanos) {
+        this(key, action, fencingToken, timeoutNanos, null);
     }
 
     /** Clients send a {@link Read} or a {@link Change}. The others are steps of transactions. */
@@ -51,16 +52,17 @@ public record StrongRequest(
      *
      * @param mayWait whether it may wait for the key's holder without risking a deadlock
      */
-    public record Intend(Intent intent, Condition condition, boolean mayWait) implements Action {
+    public record PlaceIntent(Intent intent, Condition condition, boolean mayWait)
+            implements Action {
 
         /** One that does not wait. */
-        public Intend(Intent intent, Condition condition) {
+        public PlaceIntent(Intent intent, Condition condition) {
             this(intent, condition, false);
         }
     }
 
     /** Removes this attempt's intent, if it is still there, and applies or discards its value. */
-    public record Resolve(Version attempt, boolean isCommitted) implements Action {}
+    public record ResolveIntent(Version attempt, boolean isCommitted) implements Action {}
 
     /** Reads the whole register. The response is {@link StrongOutcome.Unresolved}. */
     public enum Inspect implements Action {
@@ -95,12 +97,12 @@ public record StrongRequest(
     }
 
     /** Whether it does no harm to carry it out twice. */
-    public boolean isRepeatable() {
+    public boolean isIdempotent() {
         return switch (action) {
-            case Read _, Inspect _, Resolve _ -> true;
+            case Read _, Inspect _, ResolveIntent _ -> true;
             case Change change -> change.requestId() != null;
             // A late copy could come after the commit, and undo what was written since.
-            case Intend _ -> false;
+            case PlaceIntent _ -> false;
         };
     }
 
@@ -110,20 +112,21 @@ public record StrongRequest(
     }
 
     /** The same, with so much time left. */
-    public StrongRequest within(long nanos) {
-        return new StrongRequest(key, action, fence, nanos, trace);
+    public StrongRequest withTimeout(long nanos) {
+        return new StrongRequest(key, action, fencingToken, nanos, trace);
     }
 
     /** What the register is asked for, without the request id. */
-    public RegisterOperation wish(Supplier<Version> versions) {
+    public RegisterOperation toOperation(Supplier<Version> versions) {
         return switch (action) {
-            case Read _, Inspect _ -> new RegisterOperation.Read(fence);
+            case Read _, Inspect _ -> new RegisterOperation.Read(fencingToken);
             case Change change ->
                     new RegisterOperation.Write(
-                            versions.get(), change.condition(), change.value(), fence);
-            case Intend intend ->
-                    new RegisterOperation.Intend(intend.intent(), intend.condition(), fence);
-            case Resolve resolve ->
+                            versions.get(), change.condition(), change.value(), fencingToken);
+            case PlaceIntent placeIntent ->
+                    new RegisterOperation.PlaceIntent(
+                            placeIntent.intent(), placeIntent.condition(), fencingToken);
+            case ResolveIntent resolve ->
                     new RegisterOperation.Resolve(resolve.attempt(), resolve.isCommitted());
         };
     }
@@ -131,24 +134,24 @@ public record StrongRequest(
     /**
      * What the sender is told of the wish's outcome.
      *
-     * @param notMet says which replicas were missing
+     * @param quorumFailure says which replicas were missing
      */
-    public StrongOutcome answer(
-            RegisterResult outcome, Epoch epoch, Function<Failure.Outcome, Failure> notMet) {
-        return switch (outcome) {
+    public StrongOutcome toOutcome(
+            RegisterResult result, Epoch epoch, Function<Failure.Outcome, Failure> quorumFailure) {
+        return switch (result) {
             case RegisterResult.Found(RegisterState state) ->
                     action instanceof Read && state.intent() == null
                             ? StrongOutcome.of(state)
                             : new StrongOutcome.Unresolved(state, epoch);
             case RegisterResult.Written written -> new StrongOutcome.Changed(written.version());
             case RegisterResult.ConditionFailed failed ->
-                    new StrongOutcome.ConditionFailed(failed.present());
-            case RegisterResult.Fenced fenced -> new StrongOutcome.Fenced(fenced.by());
+                    new StrongOutcome.ConditionFailed(failed.currentVersion());
+            case RegisterResult.Fenced fenced -> new StrongOutcome.Fenced(fenced.recordedToken());
             case RegisterResult.IdInUse _ -> StrongOutcome.IdInUse.ID_IN_USE;
-            case RegisterResult.NoTime _ -> Failure.NotReady.NO_CLUSTER_TIME;
-            case RegisterResult.Unknown _ -> notMet.apply(Failure.Outcome.UNKNOWN);
-            case RegisterResult.NotDone _, RegisterResult.AskArchive _ ->
-                    notMet.apply(Failure.Outcome.NOTHING_DONE);
+            case RegisterResult.NoClusterTime _ -> Failure.NotReady.NO_CLUSTER_TIME;
+            case RegisterResult.Unknown _ -> quorumFailure.apply(Failure.Outcome.UNKNOWN);
+            case RegisterResult.NotDone _, RegisterResult.CheckArchive _ ->
+                    quorumFailure.apply(Failure.Outcome.NOTHING_DONE);
         };
     }
 }

@@ -9,7 +9,7 @@ import coterie.ring.Key;
  */
 public sealed interface TransactionOutcome
         permits TransactionOutcome.Committed,
-                TransactionOutcome.Refused,
+                TransactionOutcome.Rejected,
                 StrongOutcome.IdInUse,
                 Failure {
 
@@ -17,5 +17,5 @@ public sealed interface TransactionOutcome
     record Committed(Version version) implements TransactionOutcome {}
 
     /** Nothing was changed, because of this key. */
-    record Refused(Key key, StrongOutcome.Rejection why) implements TransactionOutcome {}
+    record Rejected(Key key, StrongOutcome.Rejection reason) implements TransactionOutcome {}
 }

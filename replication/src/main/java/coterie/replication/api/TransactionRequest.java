@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id identifies the transaction, which has one outcome however often it is sent
  * @param parts 1 to {@value #MAX_KEYS}, for distinct keys; sorted by key
- * @param fence the request's fencing token, or null
+ * @param fencingToken the request's fencing token, or null
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  */
 public record TransactionRequest(
-        String id, List<Part> parts, @Nullable FencingToken fence, long timeoutNanos) {
+        String id, List<Part> parts, @Nullable FencingToken fencingToken, long timeoutNanos) {
 
     /** The most keys of a transaction or a snapshot. */
     public static final int MAX_KEYS = 128;
@@ -35,18 +35,19 @@ public record TransactionRequest(
     /**
      * The condition on one key, and its new value.
      *
-     * @param next null if the key is only checked
+     * @param newValue null if the key is only checked
      * @param expiryAsSent see {@link StrongRequest.Change}
      */
-    public record Part(Key key, Condition condition, @Nullable Value next, String expiryAsSent) {
+    public record Part(
+            Key key, Condition condition, @Nullable Value newValue, String expiryAsSent) {
         /** One whose client named no expiry. */
-        public Part(Key key, Condition condition, @Nullable Value next) {
-            this(key, condition, next, "");
+        public Part(Key key, Condition condition, @Nullable Value newValue) {
+            this(key, condition, newValue, "");
         }
     }
 
     /** The same, with so much time left. */
-    public TransactionRequest within(long nanos) {
-        return new TransactionRequest(id, parts, fence, nanos);
+    public TransactionRequest withTimeout(long nanos) {
+        return new TransactionRequest(id, parts, fencingToken, nanos);
     }
 }

@@ -2,9 +2,9 @@ package coterie.replication.feed;
 
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.strong.StoredCells;
-import coterie.storage.CellListener;
-import coterie.storage.IndexStep;
+import coterie.replication.strong.RegisterRowDecoder;
+import coterie.storage.ChangeIndexStep;
+import coterie.storage.RegisterUpdateListener;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -18,26 +18,26 @@ import java.util.function.Consumer;
  */
 public final class FeedIndexer {
     private static final long RETRY_NANOS = 1_000_000_000L;
-    private static final long STEP_BYTES = 64L * IndexStep.MAX_ROWS;
+    private static final long STEP_BYTES = 64L * ChangeIndexStep.MAX_ROWS;
 
     private final ShardContext shard;
     private final JobQueue<String, Long> jobs;
 
     /** The feed id that each bucket's index is known to be finished for. */
-    private final Map<String, Long> finished = new TreeMap<>();
+    private final Map<String, Long> finishedFeedIds = new TreeMap<>();
 
-    private final Set<String> inProgress = new TreeSet<>();
+    private final Set<String> bucketsInProgress = new TreeSet<>();
 
     public FeedIndexer(ShardContext shard) {
         this.shard = shard;
-        this.jobs = new JobQueue<>(shard.environment(), 1, this::step, this::stepped);
+        this.jobs = new JobQueue<>(shard.environment(), 1, this::step, this::onStepCompleted);
     }
 
     /** Compares the indexes with the shard's metadata. */
     public void reconcile() {
         shard.engine().indexedBuckets().forEach(this::reconcile);
         shard.rings()
-                .agreed()
+                .metadata()
                 .buckets()
                 .forEach((bucket, properties) -> {
                     if (properties.feedId() != 0) {
@@ -47,34 +47,35 @@ public final class FeedIndexer {
     }
 
     private void reconcile(String bucket) {
-        if (!isFinished(bucket) && inProgress.add(bucket)) {
+        if (!isFinished(bucket) && bucketsInProgress.add(bucket)) {
             jobs.add(bucket);
         }
     }
 
     private boolean isFinished(String bucket) {
-        return Objects.equals(finished.get(bucket), shard.rings().bucket(bucket).feedId());
+        return Objects.equals(
+                finishedFeedIds.get(bucket), shard.rings().bucketProperties(bucket).feedId());
     }
 
-    private void step(String bucket, Consumer<Long> pause) {
-        long feedId = shard.rings().bucket(bucket).feedId();
-        finished.remove(bucket);
-        Consumer<Boolean> durable =
-                isLast -> {
-                    if (isLast) {
-                        finished.put(bucket, feedId);
+    private void step(String bucket, Consumer<Long> onStepDone) {
+        long feedId = shard.rings().bucketProperties(bucket).feedId();
+        finishedFeedIds.remove(bucket);
+        Consumer<Boolean> onDurable =
+                isLastStep -> {
+                    if (isLastStep) {
+                        finishedFeedIds.put(bucket, feedId);
                     }
-                    pause.accept(shard.budget().spendOnWrite(STEP_BYTES));
+                    onStepDone.accept(shard.budget().spendOnWrite(STEP_BYTES));
                 };
         shard.engine()
-                .index(
-                        new IndexStep(bucket, feedId, StoredCells::stamp),
-                        CellListener.of(durable, () -> pause.accept(RETRY_NANOS)));
+                .buildChangeIndex(
+                        new ChangeIndexStep(bucket, feedId, RegisterRowDecoder::stamp),
+                        RegisterUpdateListener.of(onDurable, () -> onStepDone.accept(RETRY_NANOS)));
     }
 
-    private void stepped(String bucket, long pauseNanos) {
+    private void onStepCompleted(String bucket, long pauseNanos) {
         if (isFinished(bucket)) {
-            inProgress.remove(bucket);
+            bucketsInProgress.remove(bucket);
         } else {
             jobs.addAfter(pauseNanos, bucket);
         }

@@ -47,8 +47,8 @@ final class FeedPass extends Operation<FeedOutcome> {
     /** A page takes no more events after this many bytes of values. */
     static final long MAX_BYTES = 4L << 20;
 
-    private static final int MAX_READS = 32;
-    private static final int MIN_ROWS = 8;
+    private static final int MAX_CONCURRENT_READS = 32;
+    private static final int MIN_ROWS_PER_SHARD = 8;
 
     /** How long a stage waits for a shard. */
     private static final long MAX_STAGE_NANOS = 1_000_000_000L;
@@ -58,27 +58,27 @@ final class FeedPass extends Operation<FeedOutcome> {
     private final EventReader reader;
     private final FeedSources sources;
     private final Epoch epoch;
-    private final long beganMillis;
+    private final long startMillis;
     private final SortedMap<ShardId, ChangeScan.Result> pages = new TreeMap<>();
-    private final Set<ShardId> complete = new TreeSet<>();
-    private final Set<KeyState> passed = new HashSet<>();
-    private final Map<Key, Unread> unread = new LinkedHashMap<>();
+    private final Set<ShardId> completeShards = new TreeSet<>();
+    private final Set<KeyAndStamp> consumedVersions = new HashSet<>();
+    private final Map<Key, PendingRead> pendingReads = new LinkedHashMap<>();
     private final Map<Key, FeedOutcome.Event> events = new HashMap<>();
-    private final Set<ShardId> blocked = new TreeSet<>();
-    private Iterator<Unread> queue = Collections.emptyIterator();
+    private final Set<ShardId> blockedShards = new TreeSet<>();
+    private Iterator<PendingRead> readQueue = Collections.emptyIterator();
     private Runnable endStage = () -> {};
     private @Nullable Failure failure;
-    private int awaited;
-    private long bytes;
+    private int pendingReplies;
+    private long eventBytes;
     private boolean isAtEnd = true;
 
-    private record KeyState(Key key, Stamp stamp) {}
+    private record KeyAndStamp(Key key, Stamp stamp) {}
 
     /** A row that covers all rows of one key, and the shards that they are from. */
-    private record Unread(ChangeScan.Entry row, List<ShardId> shards) {
-        Unread plus(Unread other) {
+    private record PendingRead(ChangeScan.Entry row, List<ShardId> shards) {
+        PendingRead plus(PendingRead other) {
             Stamp newest = Collections.max(List.of(row.stamp(), other.row.stamp()));
-            return new Unread(
+            return new PendingRead(
                     new ChangeScan.Entry(
                             0, row.key(), newest, row.context().join(other.row.context())),
                     Stream.concat(shards.stream(), other.shards.stream()).toList());
@@ -97,18 +97,18 @@ final class FeedPass extends Operation<FeedOutcome> {
         this.reader = reader;
         this.sources = new FeedSources(shard, request.filter(), cursor);
         this.epoch = shard.epoch();
-        this.beganMillis = shard.clusterClock().millis();
+        this.startMillis = shard.clusterClock().millis();
     }
 
     void start() {
         armDeadline();
-        stage(
-                () -> List.copyOf(sources.shardCounts().keySet()).forEach(this::gather),
-                () -> stage(this::findPassed, this::read));
+        runStage(
+                () -> List.copyOf(sources.shardCounts().keySet()).forEach(this::requestChanges),
+                () -> runStage(this::findConsumed, this::readKeys));
     }
 
     void cancel() {
-        end();
+        endWithoutResult();
     }
 
     /** Whether the finished pass has left no row on a shard that responded. */
@@ -116,64 +116,71 @@ final class FeedPass extends Operation<FeedOutcome> {
         return isAtEnd;
     }
 
-    private void stage(Runnable sends, Runnable next) {
+    private void runStage(Runnable sendRequests, Runnable nextStage) {
         Environment.Timer timer =
-                after(Math.min(MAX_STAGE_NANOS, request.timeoutNanos() / 4), () -> endStage.run());
+                schedule(
+                        Math.min(MAX_STAGE_NANOS, request.timeoutNanos() / 4),
+                        () -> endStage.run());
         endStage =
                 () -> {
                     timer.cancel();
-                    forgetRequests();
-                    next.run();
+                    abandonRequests();
+                    nextStage.run();
                 };
-        awaited = 1;
-        sends.run();
-        replied();
+        pendingReplies = 1;
+        sendRequests.run();
+        onRequestDone();
     }
 
     private <R extends PeerReply> void send(
             ShardId to, LongFunction<? extends PeerRequest<R>> message, Consumer<R> onReply) {
-        if (to.member().equals(shard().self()) || shard().isInReach(to.member())) {
-            awaited++;
-            call(to.member(), message, onReply.andThen(_ -> replied()), _ -> replied());
+        if (to.member().equals(shard().self()) || shard().isResponsive(to.member())) {
+            pendingReplies++;
+            call(to.member(), message, onReply.andThen(_ -> onRequestDone()), _ -> onRequestDone());
         }
     }
 
-    private void replied() {
-        if (--awaited == 0 && !hasEnded()) {
+    private void onRequestDone() {
+        if (--pendingReplies == 0 && !hasEnded()) {
             endStage.run();
         }
     }
 
-    private void gather(NodeId member) {
-        int shards = sources.shardCounts().values().stream().mapToInt(Integer::intValue).sum();
+    private void requestChanges(NodeId member) {
+        int totalShards = sources.shardCounts().values().stream().mapToInt(Integer::intValue).sum();
         // A key usually has three rows, of which one makes an event.
-        int rows = Math.clamp(3L * request.limit() / shards, MIN_ROWS, ChangeScan.MAX_ROWS);
-        Integer count = sources.shardCounts().get(member);
+        int rowsPerShard =
+                Math.clamp(
+                        3L * request.limit() / totalShards,
+                        MIN_ROWS_PER_SHARD,
+                        ChangeScan.MAX_ROWS);
+        Integer assumedShardCount = sources.shardCounts().get(member);
         for (ShardId source : sources.shardsOf(member)) {
             ChangePosition after =
-                    request.skipsPast()
+                    request.startsFromNow()
                             ? null
                             : cursor.positions().getOrDefault(source, ChangePosition.START);
-            ChangeScan scan = new ChangeScan(request.filter(), cursor.feedId(), after, rows);
+            ChangeScan scan =
+                    new ChangeScan(request.filter(), cursor.feedId(), after, rowsPerShard);
             send(
                     source,
                     id -> new FeedPeerRequest.Changes(id, epoch, source.index(), scan),
                     reply -> {
-                        if (Objects.equals(count, reply.shards())) {
-                            gathered(source, reply);
+                        if (Objects.equals(assumedShardCount, reply.shardCount())) {
+                            onChangePage(source, reply);
                         } else if (!Objects.equals(
-                                sources.shardCounts().put(member, reply.shards()),
-                                reply.shards())) {
-                            gather(member);
+                                sources.shardCounts().put(member, reply.shardCount()),
+                                reply.shardCount())) {
+                            requestChanges(member);
                         }
                     });
         }
     }
 
-    private void gathered(ShardId source, PeerReply.ChangePage reply) {
+    private void onChangePage(ShardId source, PeerReply.ChangePage reply) {
         pages.put(source, reply.page());
-        if (reply.isComplete() && reply.page().isIndexed()) {
-            complete.add(source);
+        if (reply.isComplete() && reply.page().isIndexComplete()) {
+            completeShards.add(source);
         }
         if (reply.epoch().compareTo(shard().epoch()) > 0) {
             shard().fetchRing(source.member());
@@ -181,25 +188,28 @@ final class FeedPass extends Operation<FeedOutcome> {
     }
 
     /** Asks each key's other replicas. One that has just listed the key has no passed row of it. */
-    private void findPassed() {
-        Map<Key, List<ShardId>> listedBy = new LinkedHashMap<>();
+    private void findConsumed() {
+        Map<Key, List<ShardId>> shardsByKey = new LinkedHashMap<>();
         pages.forEach((source, page) ->
                 page.entries()
                         .forEach(row ->
-                                listedBy.computeIfAbsent(row.key(), _ -> new ArrayList<>())
+                                shardsByKey
+                                        .computeIfAbsent(row.key(), _ -> new ArrayList<>())
                                         .add(source)));
-        SortedMap<ShardId, List<Key>> asked = new TreeMap<>();
-        listedBy.forEach((key, listers) ->
+        SortedMap<ShardId, List<Key>> keysByShard = new TreeMap<>();
+        shardsByKey.forEach((key, listingShards) ->
                 sources.shardsOf(key).stream()
-                        .filter(source -> !listers.contains(source))
+                        .filter(source -> !listingShards.contains(source))
                         .forEach(source ->
-                                asked.computeIfAbsent(source, _ -> new ArrayList<>()).add(key)));
-        asked.forEach((source, keys) -> {
+                                keysByShard
+                                        .computeIfAbsent(source, _ -> new ArrayList<>())
+                                        .add(key)));
+        keysByShard.forEach((source, keys) -> {
             ChangeScan.Result page = pages.get(source);
-            if (page != null && page.from().number() > 0) {
+            if (page != null && page.from().sequence() > 0) {
                 StampScan scan =
                         new StampScan(
-                                request.filter().ofCells(),
+                                request.filter().forRegisters(),
                                 page.from(),
                                 keys.subList(0, Math.min(keys.size(), StampScan.MAX_KEYS)));
                 send(
@@ -207,135 +217,142 @@ final class FeedPass extends Operation<FeedOutcome> {
                         id -> new FeedPeerRequest.Stamps(id, epoch, source.index(), scan),
                         reply -> {
                             for (int i = 0; i < Math.min(keys.size(), reply.stamps().size()); i++) {
-                                passed.add(new KeyState(keys.get(i), reply.stamps().get(i)));
+                                consumedVersions.add(
+                                        new KeyAndStamp(keys.get(i), reply.stamps().get(i)));
                             }
                         });
             }
         });
     }
 
-    private boolean isPassed(ChangeScan.Entry row) {
-        return passed.contains(new KeyState(row.key(), row.stamp()));
+    private boolean isConsumed(ChangeScan.Entry row) {
+        return consumedVersions.contains(new KeyAndStamp(row.key(), row.stamp()));
     }
 
     /**
      * Takes the shards' rows round-robin, from a random shard on, so that a small limit starves
      * none.
      */
-    private void read() {
-        List<Map.Entry<ShardId, ChangeScan.Result>> left = new ArrayList<>(pages.entrySet());
-        Collections.rotate(left, shard().environment().random().nextInt(Math.max(1, left.size())));
-        for (int i = 0; !left.isEmpty(); i++) {
+    private void readKeys() {
+        List<Map.Entry<ShardId, ChangeScan.Result>> remainingPages =
+                new ArrayList<>(pages.entrySet());
+        Collections.rotate(
+                remainingPages,
+                shard().environment().random().nextInt(Math.max(1, remainingPages.size())));
+        for (int i = 0; !remainingPages.isEmpty(); i++) {
             int index = i;
-            left.removeIf(page -> page.getValue().entries().size() <= index);
-            for (Map.Entry<ShardId, ChangeScan.Result> page : left) {
+            remainingPages.removeIf(page -> page.getValue().entries().size() <= index);
+            for (Map.Entry<ShardId, ChangeScan.Result> page : remainingPages) {
                 ChangeScan.Entry row = page.getValue().entries().get(index);
-                if (!isPassed(row)) {
-                    unread.merge(row.key(), new Unread(row, List.of(page.getKey())), Unread::plus);
+                if (!isConsumed(row)) {
+                    pendingReads.merge(
+                            row.key(),
+                            new PendingRead(row, List.of(page.getKey())),
+                            PendingRead::plus);
                 }
             }
         }
-        queue = unread.values().iterator();
-        awaited = 0;
+        readQueue = pendingReads.values().iterator();
+        pendingReplies = 0;
         readMore();
     }
 
     private void readMore() {
         while (!hasEnded()
-                && queue.hasNext()
-                && awaited < MAX_READS
-                && events.size() + awaited < request.limit()
-                && bytes < MAX_BYTES) {
-            Unread next = queue.next();
-            if (!blocked.containsAll(next.shards())) {
-                boolean isFirst = events.isEmpty() && awaited == 0;
-                awaited++;
+                && readQueue.hasNext()
+                && pendingReplies < MAX_CONCURRENT_READS
+                && events.size() + pendingReplies < request.limit()
+                && eventBytes < MAX_BYTES) {
+            PendingRead pendingRead = readQueue.next();
+            if (!blockedShards.containsAll(pendingRead.shards())) {
+                boolean isFirstKeyOfPage = events.isEmpty() && pendingReplies == 0;
+                pendingReplies++;
                 reader.read(
-                        next.row(),
+                        pendingRead.row(),
                         Math.max(1, remainingNanos() * 3 / 4),
-                        event -> take(event, isFirst),
-                        failed -> block(next, failed));
+                        event -> onKeyRead(event, isFirstKeyOfPage),
+                        cause -> onReadFailed(pendingRead, cause));
             }
         }
-        if (awaited == 0) {
-            conclude();
+        if (pendingReplies == 0) {
+            finishPage();
         }
     }
 
     /** The first key is always taken, or large values behind it could keep the cursor in place. */
-    private void take(FeedOutcome.Event event, boolean isFirst) {
-        if (bytes < MAX_BYTES || isFirst) {
+    private void onKeyRead(FeedOutcome.Event event, boolean isFirstKeyOfPage) {
+        if (eventBytes < MAX_BYTES || isFirstKeyOfPage) {
             events.put(event.key(), event);
-            bytes += event.sizeBytes();
+            eventBytes += event.sizeBytes();
         }
-        awaited--;
+        pendingReplies--;
         readMore();
     }
 
-    private void block(Unread key, Failure cause) {
+    private void onReadFailed(PendingRead pendingRead, Failure cause) {
         failure = cause;
-        blocked.addAll(key.shards());
-        awaited--;
+        blockedShards.addAll(pendingRead.shards());
+        pendingReplies--;
         readMore();
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         if (failure == null) {
             failure = new Failure.NotReady("timed out reading the changed keys");
         }
-        conclude();
+        finishPage();
     }
 
-    private void conclude() {
+    private void finishPage() {
         if (hasEnded()) {
             return;
         }
         SortedMap<ShardId, ChangePosition> positions = new TreeMap<>();
         Map<Key, FeedOutcome.Event> delivered = new LinkedHashMap<>();
-        boolean hasMoved = false;
+        boolean hasCursorAdvanced = false;
         for (NodeId member : sources.shardCounts().keySet()) {
             for (ShardId source : sources.shardsOf(member)) {
                 ChangeScan.Result page = pages.get(source);
                 ChangePosition position =
                         page == null ? cursor.positions().get(source) : advance(page, delivered);
-                hasMoved |= page != null && !page.from().equals(position);
+                hasCursorAdvanced |= page != null && !page.from().equals(position);
                 if (position != null) {
                     positions.put(source, position);
                 }
             }
         }
-        if (failure != null && !hasMoved) {
+        if (failure != null && !hasCursorAdvanced) {
             finish(failure);
         } else if (!shard().mayServeStrict()) {
             finish(new Failure.NoLease(shard().self()));
         } else {
-            boolean isCaughtUp = isAtEnd && sources.meetEveryMajority(complete);
-            FeedCursor next =
+            boolean isCaughtUp = isAtEnd && sources.intersectsEveryMajority(completeShards);
+            FeedCursor nextCursor =
                     new FeedCursor(
                             cursor.feedId(),
-                            isCaughtUp ? beganMillis : cursor.millis(),
+                            isCaughtUp ? startMillis : cursor.caughtUpAtMillis(),
                             sources.shardCounts(),
                             positions);
-            finish(new FeedOutcome.Events(List.copyOf(delivered.values()), next, isCaughtUp));
+            finish(new FeedOutcome.Events(List.copyOf(delivered.values()), nextCursor, isCaughtUp));
         }
     }
 
     /** Moves over a page's rows as far as they are covered, and collects their events. */
     private ChangePosition advance(ChangeScan.Result page, Map<Key, FeedOutcome.Event> delivered) {
-        long position = page.from().number();
+        long position = page.from().sequence();
         for (ChangeScan.Entry row : page.entries()) {
-            if (!isPassed(row)) {
+            if (!isConsumed(row)) {
                 FeedOutcome.Event event = events.get(row.key());
                 if (event == null) {
                     isAtEnd = false;
-                    return new ChangePosition(page.from().run(), position);
+                    return new ChangePosition(page.from().runId(), position);
                 }
                 delivered.put(row.key(), event);
             }
             position = row.position();
         }
         isAtEnd &= page.isAtEnd();
-        return new ChangePosition(page.from().run(), page.to());
+        return new ChangePosition(page.from().runId(), page.to());
     }
 }

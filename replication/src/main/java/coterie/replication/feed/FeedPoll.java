@@ -23,10 +23,10 @@ public final class FeedPoll extends Operation<FeedOutcome> {
     /**
      * The longest time between passes, which find the changes of shards that were not waited for.
      */
-    private static final int IDLE_MILLIS = 5_000;
+    private static final int CAUGHT_UP_POLL_MILLIS = 5_000;
 
     /** The same while shards are missing or still being indexed. */
-    private static final int BEHIND_MILLIS = 500;
+    private static final int BEHIND_POLL_MILLIS = 500;
 
     private final EventReader reader;
     private FeedRequest request;
@@ -44,24 +44,24 @@ public final class FeedPoll extends Operation<FeedOutcome> {
     }
 
     public void start() {
-        if (shard().rings().bucket(request.filter().bucket()).feedId() == 0) {
+        if (shard().rings().bucketProperties(request.filter().bucket()).feedId() == 0) {
             finish(FeedOutcome.Rejection.NO_FEED);
         } else {
-            shard().awaitCopies(request.timeoutNanos(), this::finish, _ -> pass());
+            shard().awaitStrongReplicaCount(request.timeoutNanos(), this::finish, _ -> startPass());
         }
     }
 
     public void cancel() {
-        end();
+        endWithoutResult();
         if (pass != null) {
             pass.cancel();
         }
     }
 
-    private void pass() {
-        forgetRequests();
-        BucketProperties bucket = shard().rings().bucket(request.filter().bucket());
-        long nowMillis = shard().clusterClock().requireMillis();
+    private void startPass() {
+        abandonRequests();
+        BucketProperties bucket = shard().rings().bucketProperties(request.filter().bucket());
+        long nowMillis = shard().clusterClock().trustedMillisOrRequestGrant();
         FeedCursor since = request.since();
         FeedCursor cursor =
                 since != null
@@ -78,35 +78,35 @@ public final class FeedPoll extends Operation<FeedOutcome> {
                             "a change feed needs cluster time, which this node has not received yet"));
         } else if (cursor.feedId() != bucket.feedId()) {
             finish(FeedOutcome.Rejection.OTHER_FEED);
-        } else if (cursor.millis() < bucket.oldestCursorAt(nowMillis)) {
+        } else if (cursor.caughtUpAtMillis() < bucket.oldestCursorAt(nowMillis)) {
             finish(FeedOutcome.Rejection.TOO_OLD);
         } else if (!hasEnded()) {
-            pass = new FeedPass(shard(), request, cursor, reader, this::passed);
+            pass = new FeedPass(shard(), request, cursor, reader, this::onPassFinished);
             pass.start();
         }
     }
 
-    private void passed(FeedOutcome outcome) {
+    private void onPassFinished(FeedOutcome outcome) {
         if (outcome instanceof FeedOutcome.Events page
                 && page.events().isEmpty()
                 && remainingNanos() > 0) {
             request = request.after(page.cursor(), request.waitNanos());
             if (Objects.requireNonNull(pass).isAtEnd()) {
-                await(
+                awaitChanges(
                         page.cursor(),
                         Math.min(
                                 remainingMillis() + 1,
-                                page.isCaughtUp() ? IDLE_MILLIS : BEHIND_MILLIS));
+                                page.isCaughtUp() ? CAUGHT_UP_POLL_MILLIS : BEHIND_POLL_MILLIS));
             } else {
-                after(0, this::pass);
+                schedule(0, this::startPass);
             }
         } else {
             finish(outcome);
         }
     }
 
-    private void await(FeedCursor cursor, int millis) {
-        Environment.Timer timer = after(millis * 1_000_000L, this::pass);
+    private void awaitChanges(FeedCursor cursor, int millis) {
+        Environment.Timer timer = schedule(millis * 1_000_000L, this::startPass);
         cursor.positions()
                 .forEach((source, position) -> {
                     ChangeScan scan =
@@ -120,7 +120,7 @@ public final class FeedPoll extends Operation<FeedOutcome> {
                                             millis),
                             _ -> {
                                 timer.cancel();
-                                pass();
+                                startPass();
                             },
                             _ -> {});
                 });
@@ -128,5 +128,5 @@ public final class FeedPoll extends Operation<FeedOutcome> {
 
     /** No deadline is armed: the last pass ends the request. */
     @Override
-    protected void expired() {}
+    protected void onDeadline() {}
 }

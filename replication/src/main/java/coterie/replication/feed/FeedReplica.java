@@ -1,8 +1,8 @@
 package coterie.replication.feed;
 
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.strong.StoredCells;
+import coterie.replication.strong.RegisterRowDecoder;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.PeerReply;
@@ -20,46 +20,46 @@ import java.util.function.Consumer;
 /** Serves other nodes' requests for one shard's change indexes, and their watches of its keys. */
 public final class FeedReplica {
     private final ShardContext shard;
-    private final Completeness completeness;
-    private final StrongShard strong;
+    private final DataLossTracker dataLossTracker;
+    private final StrongShard strongShard;
     private final List<PartitionId> partitions;
-    private final int shards;
+    private final int shardCount;
     private final Waiters waiters;
 
     /**
      * @param partitions those of the shard
-     * @param shards the number of shards of the node
+     * @param shardCount the number of shards of the node
      */
     public FeedReplica(
             ShardContext shard,
-            Completeness completeness,
-            StrongShard strong,
+            DataLossTracker dataLossTracker,
+            StrongShard strongShard,
             List<PartitionId> partitions,
-            int shards) {
+            int shardCount) {
         this.shard = shard;
-        this.completeness = completeness;
-        this.strong = strong;
+        this.dataLossTracker = dataLossTracker;
+        this.strongShard = strongShard;
         this.partitions = partitions;
-        this.shards = shards;
-        this.waiters = new Waiters(shard, this::changed);
+        this.shardCount = shardCount;
+        this.waiters = new Waiters(shard, this::onKeyChanged);
     }
 
     public void serve(NodeId from, FeedPeerRequest<?> request) {
         switch (request) {
-            case FeedPeerRequest.Changes changes -> page(from, changes);
-            case FeedPeerRequest.AwaitChanges await -> await(from, await);
+            case FeedPeerRequest.Changes changes -> servePage(from, changes);
+            case FeedPeerRequest.AwaitChanges await -> awaitChanges(from, await);
             case FeedPeerRequest.Watch watch -> watch(from, watch);
-            case FeedPeerRequest.Stamps asked ->
+            case FeedPeerRequest.Stamps stampRequest ->
                     shard.engine()
                             .scan(
-                                    asked.scan(),
+                                    stampRequest.scan(),
                                     stamps ->
                                             shard.reply(
                                                     from,
                                                     stamps == null
-                                                            ? overloaded(asked)
-                                                            : new PeerReply.Stamped(
-                                                                    asked.id(),
+                                                            ? overloaded(stampRequest)
+                                                            : new PeerReply.StampsReply(
+                                                                    stampRequest.id(),
                                                                     shard.epoch(),
                                                                     stamps)));
         }
@@ -69,7 +69,7 @@ public final class FeedReplica {
         return new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.OVERLOADED);
     }
 
-    private void page(NodeId from, FeedPeerRequest.Changes request) {
+    private void servePage(NodeId from, FeedPeerRequest.Changes request) {
         // Checked before the scan, which would miss what a repair brings after it.
         boolean wasComplete =
                 request.epoch().equals(shard.epoch()) && isComplete(request.scan().filter());
@@ -87,7 +87,7 @@ public final class FeedReplica {
                                                 : new PeerReply.ChangePage(
                                                         request.id(),
                                                         shard.epoch(),
-                                                        shards,
+                                                        shardCount,
                                                         wasComplete
                                                                 && request.epoch()
                                                                         .equals(shard.epoch()),
@@ -95,28 +95,33 @@ public final class FeedReplica {
     }
 
     private boolean isComplete(ChangeFilter filter) {
-        int n = Collections.max(FeedSources.factors(shard, filter.bucket(), filter.ofCells()));
+        int n =
+                Collections.max(
+                        FeedSources.replicationFactors(
+                                shard, filter.bucket(), filter.forRegisters()));
         for (PartitionId partition : partitions) {
             if (filter.selects(partition)
-                    && shard.holders().isOne(partition, shard.self(), n)
-                    && !(filter.ofCells()
-                            ? strong.isWhole(partition)
-                            : completeness.countsFor(partition, filter.bucket(), n, n / 2 + 1))) {
+                    && shard.placement().isReplica(partition, shard.self(), n)
+                    && !(filter.forRegisters()
+                            ? strongShard.isCompleteReplicaOf(partition)
+                            : dataLossTracker.countsForStrictRead(
+                                    partition, filter.bucket(), n, n / 2 + 1))) {
                 return false;
             }
         }
         return true;
     }
 
-    private void await(NodeId from, FeedPeerRequest.AwaitChanges request) {
+    private void awaitChanges(NodeId from, FeedPeerRequest.AwaitChanges request) {
         ChangeScan scan = request.changes().scan();
         Waiters.Waiter waiter =
                 waiters.add(
                         new Waiters.RequestId(from, request.id()),
-                        new Waiters.Topic(scan.filter().bucket(), null, scan.filter().ofCells()),
+                        new Waiters.Topic(
+                                scan.filter().bucket(), null, scan.filter().forRegisters()),
                         null,
                         request.waitMillis(),
-                        _ -> shard.reply(from, new PeerReply.Present(request.id(), shard.epoch())));
+                        _ -> shard.reply(from, new PeerReply.Ack(request.id(), shard.epoch())));
         if (waiter == null) {
             shard.reply(from, overloaded(request));
             return;
@@ -125,8 +130,8 @@ public final class FeedReplica {
                 .scan(
                         scan,
                         page -> {
-                            if (page != null && page.to() > page.from().number()) {
-                                waiter.offer(Stamp.NONE);
+                            if (page != null && page.to() > page.from().sequence()) {
+                                waiter.notifyOfVersion(Stamp.NONE);
                             }
                         });
     }
@@ -142,8 +147,9 @@ public final class FeedReplica {
                 stamp ->
                         shard.reply(
                                 from,
-                                new PeerReply.Stamped(request.id(), shard.epoch(), List.of(stamp)));
-        if (request.known() == null) {
+                                new PeerReply.StampsReply(
+                                        request.id(), shard.epoch(), List.of(stamp)));
+        if (request.knownStamp() == null) {
             readStamp(key, request.isStrong(), reply);
             return;
         }
@@ -151,29 +157,33 @@ public final class FeedReplica {
                 waiters.add(
                         id,
                         new Waiters.Topic(key.bucket(), key, request.isStrong()),
-                        request.known(),
+                        request.knownStamp(),
                         request.waitMillis(),
                         reply);
         if (waiter == null) {
             shard.reply(from, overloaded(request));
         } else {
-            readStamp(key, request.isStrong(), waiter::offer);
+            readStamp(key, request.isStrong(), waiter::notifyOfVersion);
         }
     }
 
-    private void changed(Key key, boolean isStrong) {
-        waiters.offer(new Waiters.Topic(key.bucket(), null, isStrong), Stamp.NONE);
+    private void onKeyChanged(Key key, boolean isStrong) {
+        waiters.notifyOfVersion(new Waiters.Topic(key.bucket(), null, isStrong), Stamp.NONE);
         Waiters.Topic topic = new Waiters.Topic(key.bucket(), key, isStrong);
-        if (waiters.has(topic)) {
-            readStamp(key, isStrong, stamp -> waiters.offer(topic, stamp));
+        if (waiters.hasWaitersFor(topic)) {
+            readStamp(key, isStrong, stamp -> waiters.notifyOfVersion(topic, stamp));
         }
     }
 
     private void readStamp(Key key, boolean isStrong, Consumer<Stamp> listener) {
         if (isStrong) {
-            shard.engine().readCells(key, (_, cell) -> listener.accept(StoredCells.stamp(cell)));
+            shard.engine()
+                    .readRegister(
+                            key,
+                            (_, registerRow) ->
+                                    listener.accept(RegisterRowDecoder.stamp(registerRow)));
         } else {
-            shard.engine().read(key, held -> listener.accept(Stamp.of(key, held.siblings())));
+            shard.engine().read(key, lookup -> listener.accept(Stamp.of(key, lookup.siblings())));
         }
     }
 }

@@ -25,41 +25,47 @@ import java.util.TreeMap;
  */
 final class FeedSources {
     private final Topology topology;
-    private final List<Integer> factors;
+    private final List<Integer> replicationFactors;
     private final List<PartitionId> partitions;
-    private final SortedMap<NodeId, List<PartitionId>> held = new TreeMap<>();
+    private final SortedMap<NodeId, List<PartitionId>> partitionsByMember = new TreeMap<>();
     private final SortedMap<NodeId, Integer> shardCounts = new TreeMap<>();
 
     /** A member that the cursor does not know is assumed to have one shard, until it responds. */
     FeedSources(ShardContext shard, ChangeFilter filter, FeedCursor cursor) {
         this.topology = shard.rings().topology();
-        this.factors = factors(shard, filter.bucket(), filter.ofCells());
+        this.replicationFactors = replicationFactors(shard, filter.bucket(), filter.forRegisters());
         this.partitions =
-                topology.reads().partitioner().all().stream().filter(filter::selects).toList();
+                topology.readRing().partitioner().all().stream().filter(filter::selects).toList();
         for (PartitionId partition : partitions) {
-            for (NodeId member : primaries(topology, partition, factors)) {
-                held.computeIfAbsent(member, _ -> new ArrayList<>()).add(partition);
+            for (NodeId member : primaries(topology, partition, replicationFactors)) {
+                partitionsByMember.computeIfAbsent(member, _ -> new ArrayList<>()).add(partition);
             }
         }
-        held.keySet()
+        partitionsByMember
+                .keySet()
                 .forEach(member ->
                         shardCounts.put(member, cursor.shardCounts().getOrDefault(member, 1)));
     }
 
     /** The values of N with whose majorities the bucket's keys may have been written. */
-    static List<Integer> factors(ShardContext shard, String bucket, boolean isStrong) {
-        StrongKeyMetadata strong = shard.rings().agreed().strong();
-        BucketProperties properties = shard.rings().bucket(bucket);
-        return isStrong && strong.hasCopies()
-                ? List.of(strong.copies())
+    static List<Integer> replicationFactors(ShardContext shard, String bucket, boolean isStrong) {
+        StrongKeyMetadata strong = shard.rings().metadata().strong();
+        BucketProperties properties = shard.rings().bucketProperties(bucket);
+        return isStrong && strong.hasReplicaCount()
+                ? List.of(strong.replicaCount())
                 : properties.earlierN().with(properties.n()).values();
     }
 
-    static List<NodeId> primaries(Topology topology, PartitionId partition, List<Integer> factors) {
-        List<PreferenceList> lists = topology.writeLists(partition, Collections.max(factors));
-        return lists.size() == 1
-                ? lists.getFirst().primaries()
-                : lists.stream().flatMap(list -> list.primaries().stream()).distinct().toList();
+    static List<NodeId> primaries(
+            Topology topology, PartitionId partition, List<Integer> replicationFactors) {
+        List<PreferenceList> preferenceLists =
+                topology.writePreferenceLists(partition, Collections.max(replicationFactors));
+        return preferenceLists.size() == 1
+                ? preferenceLists.getFirst().primaries()
+                : preferenceLists.stream()
+                        .flatMap(list -> list.primaries().stream())
+                        .distinct()
+                        .toList();
     }
 
     /** The number of shards of each member, which the caller corrects. */
@@ -68,15 +74,15 @@ final class FeedSources {
     }
 
     List<ShardId> shardsOf(NodeId member) {
-        return held.getOrDefault(member, List.of()).stream()
+        return partitionsByMember.getOrDefault(member, List.of()).stream()
                 .map(partition -> shardOf(member, partition))
                 .distinct()
                 .toList();
     }
 
     List<ShardId> shardsOf(Key key) {
-        PartitionId partition = topology.reads().partitioner().of(key);
-        return primaries(topology, partition, factors).stream()
+        PartitionId partition = topology.readRing().partitioner().of(key);
+        return primaries(topology, partition, replicationFactors).stream()
                 .map(member -> shardOf(member, partition))
                 .toList();
     }
@@ -87,10 +93,10 @@ final class FeedSources {
     }
 
     /** Whether every majority of every partition's primaries includes one of these shards. */
-    boolean meetEveryMajority(Set<ShardId> shards) {
+    boolean intersectsEveryMajority(Set<ShardId> shards) {
         for (PartitionId partition : partitions) {
-            for (int n : factors) {
-                for (PreferenceList list : topology.writeLists(partition, n)) {
+            for (int n : replicationFactors) {
+                for (PreferenceList list : topology.writePreferenceLists(partition, n)) {
                     int missing = 0;
                     for (NodeId member : list.primaries()) {
                         missing += shards.contains(shardOf(member, partition)) ? 0 : 1;

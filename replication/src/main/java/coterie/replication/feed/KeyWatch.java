@@ -22,36 +22,36 @@ public final class KeyWatch extends Operation<Void> {
 
     private final Key key;
     private final boolean isStrong;
-    private final @Nullable Stamp read;
-    private final Runnable signal;
+    private final @Nullable Stamp initialStamp;
+    private final Runnable onChange;
     private final Set<NodeId> replicas = new TreeSet<>();
-    private final Map<NodeId, Long> lastRequests = new TreeMap<>();
+    private final Map<NodeId, Long> lastRequestIds = new TreeMap<>();
 
     /** May be called on any thread. */
     public KeyWatch(
             ShardContext shard,
             Key key,
             boolean isStrong,
-            @Nullable Stamp read,
+            @Nullable Stamp initialStamp,
             long waitNanos,
-            Runnable signal) {
+            Runnable onChange) {
         super(shard, waitNanos, _ -> {});
         this.key = key;
         this.isStrong = isStrong;
-        this.read = read;
-        this.signal = signal;
+        this.initialStamp = initialStamp;
+        this.onChange = onChange;
     }
 
     public void start() {
         armDeadline();
-        ringChanged();
+        onRingChanged();
     }
 
     /** Repeats each request without a wait, which frees its place at the replica. */
     public void cancel() {
         if (!hasEnded()) {
-            end();
-            lastRequests.forEach((replica, id) -> {
+            endWithoutResult();
+            lastRequestIds.forEach((replica, id) -> {
                 if (shard().canSendTo(replica)) {
                     shard().environment().send(replica, request(id, Stamp.NONE, 0));
                 }
@@ -59,41 +59,42 @@ public final class KeyWatch extends Operation<Void> {
         }
     }
 
-    private FeedPeerRequest.Watch request(long id, @Nullable Stamp known, int waitMillis) {
-        return new FeedPeerRequest.Watch(id, shard().epoch(), key, isStrong, known, waitMillis);
+    private FeedPeerRequest.Watch request(long id, @Nullable Stamp knownStamp, int waitMillis) {
+        return new FeedPeerRequest.Watch(
+                id, shard().epoch(), key, isStrong, knownStamp, waitMillis);
     }
 
     @Override
-    protected void ringChanged() {
-        List<Integer> factors = FeedSources.factors(shard(), key.bucket(), isStrong);
+    protected void onRingChanged() {
+        List<Integer> factors = FeedSources.replicationFactors(shard(), key.bucket(), isStrong);
         for (NodeId replica :
                 FeedSources.primaries(
                         shard().rings().topology(), shard().rings().partitionOf(key), factors)) {
             if (replicas.add(replica)) {
-                await(replica, read);
+                await(replica, initialStamp);
             }
         }
     }
 
-    private void await(NodeId replica, @Nullable Stamp known) {
+    private void await(NodeId replica, @Nullable Stamp knownStamp) {
         call(
                 replica,
                 id -> {
-                    lastRequests.put(replica, id);
-                    return request(id, known, remainingMillis());
+                    lastRequestIds.put(replica, id);
+                    return request(id, knownStamp, remainingMillis());
                 },
                 reply ->
                         reply.stamps().stream()
                                 .limit(1)
                                 .forEach(stamp -> {
-                                    signal.run();
+                                    onChange.run();
                                     await(replica, stamp);
                                 }),
-                _ -> after(RETRY_NANOS, () -> await(replica, known)));
+                _ -> schedule(RETRY_NANOS, () -> await(replica, knownStamp)));
     }
 
     @Override
-    protected void expired() {
-        end();
+    protected void onDeadline() {
+        endWithoutResult();
     }
 }

@@ -37,42 +37,42 @@ final class Waiters {
     final class Waiter {
         private final RequestId request;
         private final Topic topic;
-        private final @Nullable Stamp known;
+        private final @Nullable Stamp knownStamp;
         private final Consumer<Stamp> reply;
         private final Environment.Timer timer;
 
         private Waiter(
                 RequestId request,
                 Topic topic,
-                @Nullable Stamp known,
+                @Nullable Stamp knownStamp,
                 long nanos,
                 Consumer<Stamp> reply) {
             this.request = request;
             this.topic = topic;
-            this.known = known;
+            this.knownStamp = knownStamp;
             this.reply = reply;
-            this.timer = shard.environment().after(nanos, this::remove);
+            this.timer = shard.environment().schedule(nanos, this::remove);
         }
 
         /** Replies, unless the request knows this stamp. */
-        void offer(Stamp stamp) {
-            if (!stamp.equals(known) && remove()) {
+        void notifyOfVersion(Stamp stamp) {
+            if (!stamp.equals(knownStamp) && remove()) {
                 reply.accept(stamp);
             }
         }
 
         private boolean remove() {
-            Set<Waiter> others = byTopic.get(topic);
-            if (others == null || !others.remove(this)) {
+            Set<Waiter> topicWaiters = byTopic.get(topic);
+            if (topicWaiters == null || !topicWaiters.remove(this)) {
                 return false;
             }
-            if (others.isEmpty()) {
+            if (topicWaiters.isEmpty()) {
                 byTopic.remove(topic);
             }
             timer.cancel();
             byRequest.remove(request);
             if (byRequest.isEmpty()) {
-                shard.engine().listen(null);
+                shard.engine().setChangeListener(null);
             }
             return true;
         }
@@ -89,21 +89,21 @@ final class Waiters {
     @Nullable Waiter add(
             RequestId request,
             Topic topic,
-            @Nullable Stamp known,
+            @Nullable Stamp knownStamp,
             int waitMillis,
             Consumer<Stamp> reply) {
         cancel(request);
-        if (byRequest.size() >= shard.scaledSize(MAX_WAITERS)) {
+        if (byRequest.size() >= shard.scaleToShardMemory(MAX_WAITERS)) {
             return null;
         }
         if (byRequest.isEmpty()) {
-            shard.engine().listen(listener);
+            shard.engine().setChangeListener(listener);
         }
         Waiter waiter =
                 new Waiter(
                         request,
                         topic,
-                        known,
+                        knownStamp,
                         Math.min(MAX_WAIT_NANOS, waitMillis * 1_000_000L),
                         reply);
         byTopic.computeIfAbsent(topic, _ -> new LinkedHashSet<>()).add(waiter);
@@ -119,11 +119,12 @@ final class Waiters {
         }
     }
 
-    boolean has(Topic topic) {
+    boolean hasWaitersFor(Topic topic) {
         return byTopic.containsKey(topic);
     }
 
-    void offer(Topic topic, Stamp stamp) {
-        List.copyOf(byTopic.getOrDefault(topic, Set.of())).forEach(waiter -> waiter.offer(stamp));
+    void notifyOfVersion(Topic topic, Stamp stamp) {
+        List.copyOf(byTopic.getOrDefault(topic, Set.of()))
+                .forEach(waiter -> waiter.notifyOfVersion(stamp));
     }
 }

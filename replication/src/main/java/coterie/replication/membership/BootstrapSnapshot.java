@@ -26,8 +26,8 @@ public final class BootstrapSnapshot {
     }
 
     /** The largest odd number of them, up to the most; an even one bears no more failures. */
-    static List<NodeId> voters(List<NodeId> initialMembers, int most) {
-        int count = Math.min(most, initialMembers.size());
+    static List<NodeId> voters(List<NodeId> initialMembers, int maxVoters) {
+        int count = Math.min(maxVoters, initialMembers.size());
         return initialMembers.subList(0, count % 2 == 0 ? count - 1 : count);
     }
 }

@@ -27,7 +27,8 @@ public record ClockStatus(boolean missing, boolean stale, long stepSeconds, long
         double offset = clock.offsetSeconds() - step;
         return new ClockStatus(
                 false,
-                clock.ageSeconds() > STALE_AFTER_TERMS * metadata.lease().heldNanos() / 1e9,
+                clock.secondsSinceLastGrant()
+                        > STALE_AFTER_TERMS * metadata.lease().durationNanos() / 1e9,
                 Math.round(step),
                 Math.abs(offset) > ClusterClock.SMALL_STEP_MILLIS / 1e3 ? Math.round(offset) : 0);
     }

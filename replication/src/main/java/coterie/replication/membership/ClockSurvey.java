@@ -18,12 +18,12 @@ import java.util.TreeMap;
  */
 final class ClockSurvey {
     /** The largest difference between clocks that agree. */
-    static final long AGREEMENT_MILLIS = 2_000;
+    static final long MAX_SPREAD_MILLIS = 2_000;
 
     private final Map<NodeId, Reading> clocks = new TreeMap<>();
 
     /** A member has reported its wall clock, or {@link Value#NO_TIME}. */
-    void heard(NodeId member, long wallMillis, long nowNanos) {
+    void recordClock(NodeId member, long wallMillis, long nowNanos) {
         if (wallMillis == Value.NO_TIME) {
             clocks.remove(member);
         } else {
@@ -35,17 +35,17 @@ final class ClockSurvey {
     long clusterMillis(SortedMap<NodeId, MemberState> members, long maxAgeNanos, long nowNanos) {
         clocks.keySet().retainAll(members.keySet());
         clocks.values().removeIf(clock -> nowNanos - clock.atNanos() > maxAgeNanos);
-        List<NodeId> counted = counted(members);
+        List<NodeId> eligible = eligibleMembers(members);
         long[] times =
-                counted.stream()
+                eligible.stream()
                         .map(clocks::get)
                         .filter(Objects::nonNull)
                         .mapToLong(clock -> clock.millisAt(nowNanos))
                         .sorted()
                         .toArray();
-        int majority = counted.size() / 2 + 1;
+        int majority = eligible.size() / 2 + 1;
         long median = Value.NO_TIME;
-        long bestSpread = AGREEMENT_MILLIS + 1;
+        long bestSpread = MAX_SPREAD_MILLIS + 1;
         for (int first = 0; first + majority <= times.length; first++) {
             long spread = times[first + majority - 1] - times[first];
             if (spread < bestSpread) {
@@ -61,19 +61,19 @@ final class ClockSurvey {
      * majority. One of them breaks the tie among an even number, so that two nodes and a standby
      * survive a failure.
      */
-    private List<NodeId> counted(SortedMap<NodeId, MemberState> members) {
-        List<NodeId> counted = new ArrayList<>();
+    private List<NodeId> eligibleMembers(SortedMap<NodeId, MemberState> members) {
+        List<NodeId> eligible = new ArrayList<>();
         members.forEach((member, state) -> {
             if (state == MemberState.ACTIVE || state == MemberState.LEAVING) {
-                counted.add(member);
+                eligible.add(member);
             }
         });
-        if (counted.size() % 2 == 0) {
+        if (eligible.size() % 2 == 0) {
             clocks.keySet().stream()
-                    .filter(member -> !counted.contains(member))
+                    .filter(member -> !eligible.contains(member))
                     .findFirst()
-                    .ifPresent(counted::add);
+                    .ifPresent(eligible::add);
         }
-        return counted;
+        return eligible;
     }
 }

@@ -23,9 +23,9 @@ public interface ClusterChanges {
     /**
      * Whether the cluster has the version, or could be upgraded to it now.
      *
-     * @param dead members that the command gives up
+     * @param deadMembers members that the command gives up
      */
-    default boolean allSupport(ClusterVersion version, List<NodeId> dead) {
+    default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         return true;
     }
 }

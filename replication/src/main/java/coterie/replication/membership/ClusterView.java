@@ -18,22 +18,22 @@ public interface ClusterView {
     NodeId self();
 
     /** What the cluster agreed on, as far as it knows. */
-    ClusterMetadata agreed();
+    ClusterMetadata metadata();
 
     /** The rings that its requests go by. */
     Topology topology();
 
     /** The ring that its reads go by. */
     default Ring ring() {
-        return topology().reads();
+        return topology().readRing();
     }
 
     /** How many members may hold partitions, which limits N. */
-    default int claimants() {
+    default int eligibleOwnerCount() {
         List<Member> members = ring().members();
         int count = 0;
         for (int i = 0; i < members.size(); i++) {
-            count += members.get(i).claims() ? 1 : 0;
+            count += members.get(i).canOwnPartitions() ? 1 : 0;
         }
         return count;
     }
@@ -47,30 +47,31 @@ public interface ClusterView {
     /**
      * The epoch of the newest ring that any member was heard to go by, at least this node's own.
      */
-    Epoch highestEpochHeard();
+    Epoch highestKnownEpoch();
 
     /**
      * How far all members are together with the change of the ring in progress, as the one that
      * leads told last: what is left to fetch, to hand over and to drop, the keys and bytes done,
-     * and what runs now, {@link coterie.replication.transport.message.LeaseGrant#MAX_RUNNING}
-     * transfers at most. Null if it has told nothing yet; it may have told it of an earlier epoch.
+     * and what runs now, {@link
+     * coterie.replication.transport.message.LeaseGrant#MAX_LISTED_TRANSFERS} transfers at most.
+     * Null if it has told nothing yet; it may have told it of an earlier epoch.
      */
-    default @Nullable TransferStatus progress() {
+    default @Nullable TransferStatus ringChangeProgress() {
         return null;
     }
 
     /** For how long this node has not reached the member, about; 0 if it does. */
-    default long silentNanos(NodeId member) {
+    default long unreachableNanos(NodeId member) {
         return 0;
     }
 
     /** The members that must confirm that this node's copied data directory is current. */
-    default List<NodeId> awaitedMembers() {
+    default List<NodeId> membersAwaitedForRollbackCheck() {
         return List.of();
     }
 
-    /** Stops waiting for the {@link #awaitedMembers}, on an operator's word. */
-    default void trustDirectory() {}
+    /** Stops waiting for the {@link #membersAwaitedForRollbackCheck}, on an operator's word. */
+    default void trustCopiedDirectory() {}
 
     /**
      * The cluster time from which a time to live counts, or {@link Value#NO_TIME} if this node may

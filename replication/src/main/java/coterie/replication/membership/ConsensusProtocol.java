@@ -16,11 +16,11 @@ public interface ConsensusProtocol {
                 @Override
                 public ReplicatedLog open(
                         NodeId self,
-                        LogState found,
+                        LogState storedState,
                         StateMachine machine,
                         Environment environment) {
                     return PaxosLog.open(
-                            self, found, machine, environment.random(), environment.nanos());
+                            self, storedState, machine, environment.random(), environment.nanos());
                 }
 
                 @Override
@@ -30,7 +30,8 @@ public interface ConsensusProtocol {
             };
 
     /** A node's part, as it goes on from what its disk holds. */
-    ReplicatedLog open(NodeId self, LogState found, StateMachine machine, Environment environment);
+    ReplicatedLog open(
+            NodeId self, LogState storedState, StateMachine machine, Environment environment);
 
     byte[] encode(LogState state);
 }

@@ -26,112 +26,114 @@ public final class DiskRegistration implements DiskRegistry {
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private static final long POLL_NANOS = 250_000_000L;
-    private static final Backoff RETRIES = new Backoff(500_000_000L, 20_000_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(500_000_000L, 20_000_000_000L);
 
     private final NodeId self;
     private final MetadataLog metadataLog;
     private final Environment environment;
-    private final int copies;
-    private final BooleanSupplier allUnderstand;
-    private @Nullable Long disk;
-    private @Nullable Command attempted;
-    private boolean isWanted;
+    private final int replicaCount;
+    private final BooleanSupplier allSupportStrongKeys;
+    private @Nullable Long diskId;
+    private @Nullable Command lastProposed;
+    private boolean areStrongKeysRequested;
     private int attempts;
 
     /**
      * Before the agreement's start.
      *
-     * @param copies that strong keys are to have, by this node's settings
-     * @param allUnderstand whether every member is known to run a program that has strong keys
+     * @param replicaCount that strong keys are to have, by this node's settings
+     * @param allSupportStrongKeys whether every member is known to run a program that has strong
+     *     keys
      */
     public DiskRegistration(
             NodeId self,
             MetadataLog metadataLog,
             Environment environment,
-            int copies,
-            BooleanSupplier allUnderstand) {
+            int replicaCount,
+            BooleanSupplier allSupportStrongKeys) {
         this.self = self;
         this.metadataLog = metadataLog;
         this.environment = environment;
-        this.copies = copies;
-        this.allUnderstand = allUnderstand;
-        metadataLog.follow(_ -> agreed());
+        this.replicaCount = replicaCount;
+        this.allSupportStrongKeys = allSupportStrongKeys;
+        metadataLog.addMetadataListener(_ -> onMetadataChanged());
     }
 
     @Override
-    public void diskIs(long id) {
-        disk = id;
+    public void onDiskId(long id) {
+        diskId = id;
         attempts = 0;
-        attemptUntilCopiesAreAgreed();
+        pollUntilReplicaCountIsSet();
     }
 
     @Override
-    public boolean wantStrongKeys() {
-        boolean isPossible = areCopiesAgreed() || allUnderstand.getAsBoolean();
-        isWanted |= isPossible;
-        attempt();
-        return isPossible;
+    public boolean requestStrongKeys() {
+        boolean isSupported = isReplicaCountSet() || allSupportStrongKeys.getAsBoolean();
+        areStrongKeysRequested |= isSupported;
+        proposeIfNeeded();
+        return isSupported;
     }
 
     /** Whether the log has the very disk that this node has. */
     boolean isRegistered() {
-        Long mine = disk;
+        Long localId = diskId;
         ClusterMetadata state = metadataLog.state();
-        RegisteredDisk agreed = state == null ? null : state.strong().disks().get(self);
-        return mine != null && agreed != null && agreed.id() == mine;
+        RegisteredDisk registered = state == null ? null : state.strong().disks().get(self);
+        return localId != null && registered != null && registered.id() == localId;
     }
 
-    private boolean areCopiesAgreed() {
+    private boolean isReplicaCountSet() {
         ClusterMetadata state = metadataLog.state();
-        return state != null && state.strong().hasCopies();
+        return state != null && state.strong().hasReplicaCount();
     }
 
     /** The log does not tell when the last member was upgraded, so the node keeps looking. */
-    private void attemptUntilCopiesAreAgreed() {
-        attempt();
-        if (!areCopiesAgreed()) {
-            environment.after(POLL_NANOS, this::attemptUntilCopiesAreAgreed);
+    private void pollUntilReplicaCountIsSet() {
+        proposeIfNeeded();
+        if (!isReplicaCountSet()) {
+            environment.schedule(POLL_NANOS, this::pollUntilReplicaCountIsSet);
         }
     }
 
     /** The log is applying a command now, so the next one is proposed in a turn of its own. */
-    private void agreed() {
-        if (due() != null) {
-            environment.after(0, this::attempt);
+    private void onMetadataChanged() {
+        if (nextCommand() != null) {
+            environment.schedule(0, this::proposeIfNeeded);
         }
     }
 
-    private @Nullable Command due() {
-        Long mine = disk;
+    private @Nullable Command nextCommand() {
+        Long localId = diskId;
         ClusterMetadata state = metadataLog.state();
-        if (mine == null || state == null || !state.membership().states().containsKey(self)) {
+        if (localId == null || state == null || !state.membership().states().containsKey(self)) {
             return null;
         }
-        if (!state.strong().hasCopies()) {
-            boolean isOwnTask = isWanted || self.equals(metadataLog.view().leader());
-            return isOwnTask && allUnderstand.getAsBoolean()
-                    ? new Command.SetStrongCopies(copies)
+        if (!state.strong().hasReplicaCount()) {
+            boolean shouldPropose =
+                    areStrongKeysRequested || self.equals(metadataLog.view().leader());
+            return shouldPropose && allSupportStrongKeys.getAsBoolean()
+                    ? new Command.SetStrongCopies(replicaCount)
                     : null;
         }
-        boolean isNeeded = isWanted || state.strong().areInUse();
-        return isNeeded && !isRegistered() ? new Command.SetDisk(self, mine) : null;
+        boolean isNeeded = areStrongKeysRequested || state.strong().isInUse();
+        return isNeeded && !isRegistered() ? new Command.SetDisk(self, localId) : null;
     }
 
-    private void attempt() {
-        Command command = due();
-        if (command != null && !command.equals(attempted)) {
-            attempted = command;
-            metadataLog.propose(command, TIMEOUT_NANOS, _ -> attemptLater());
+    private void proposeIfNeeded() {
+        Command command = nextCommand();
+        if (command != null && !command.equals(lastProposed)) {
+            lastProposed = command;
+            metadataLog.propose(command, TIMEOUT_NANOS, _ -> scheduleRetry());
         }
     }
 
     /** The pause grows, so that two nodes of one name do not end epoch after epoch. */
-    private void attemptLater() {
-        environment.after(
-                RETRIES.nanos(attempts++, environment.random()),
+    private void scheduleRetry() {
+        environment.schedule(
+                RETRY_BACKOFF.jitteredDelayNanos(attempts++, environment.random()),
                 () -> {
-                    attempted = null;
-                    attempt();
+                    lastProposed = null;
+                    proposeIfNeeded();
                 });
     }
 }

@@ -12,14 +12,14 @@ public interface DiskRegistry {
      *
      * @param id drawn at random when the disk was empty, or found to be an older copy
      */
-    void diskIs(long id);
+    void onDiskId(long id);
 
     /**
      * A client has asked for a strong key, and the cluster has none yet.
      *
      * @return false where some member may run a program without them
      */
-    default boolean wantStrongKeys() {
+    default boolean requestStrongKeys() {
         return true;
     }
 }

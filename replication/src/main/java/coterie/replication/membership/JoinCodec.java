@@ -3,7 +3,7 @@ package coterie.replication.membership;
 import coterie.consensus.Snapshot;
 import coterie.replication.membership.JoinResponse.Joined;
 import coterie.replication.membership.JoinResponse.Reason;
-import coterie.replication.membership.JoinResponse.Refused;
+import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
@@ -29,7 +29,7 @@ public final class JoinCodec {
     static final int MAX_DETAIL_LENGTH = 1_000;
 
     private static final int JOINED = 1;
-    private static final int REFUSED = 2;
+    private static final int REJECTED = 2;
 
     private JoinCodec() {}
 
@@ -56,7 +56,7 @@ public final class JoinCodec {
         out.u8(request.formats().state());
         out.u8(request.formats().command());
         out.u8(request.formats().log());
-        out.u8(request.newestState());
+        out.u8(request.newestMetadataFormat());
         return out.toBytes();
     }
 
@@ -91,18 +91,18 @@ public final class JoinCodec {
     }
 
     /** The bytes of an answer. */
-    public static byte[] encode(JoinResponse answer) {
+    public static byte[] encode(JoinResponse response) {
         Output out = new Output();
         out.u8(FORMAT);
-        switch (answer) {
+        switch (response) {
             case Joined joined -> {
                 out.u8(JOINED);
                 out.text(joined.cluster().value());
-                PaxosCodec.encode(joined.log(), out);
+                PaxosCodec.encode(joined.logSnapshot(), out);
             }
-            case Refused rejected -> {
+            case Rejected rejected -> {
                 String detail = rejected.detail();
-                out.u8(REFUSED);
+                out.u8(REJECTED);
                 out.u8(rejected.reason().code());
                 out.text(detail.substring(0, Math.min(detail.length(), MAX_DETAIL_LENGTH)));
             }
@@ -115,18 +115,18 @@ public final class JoinCodec {
      *
      * @throws MalformedException where they are none, or of another version
      */
-    public static JoinResponse decodeAnswer(byte[] bytes) throws MalformedException {
+    public static JoinResponse decodeResponse(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
         checkFormat("join response", in.u8());
         int kind = in.u8();
         return switch (kind) {
-            case JOINED -> joined(in);
-            case REFUSED -> new Refused(Reason.of(in.u8()), in.text());
+            case JOINED -> decodeJoined(in);
+            case REJECTED -> new Rejected(Reason.of(in.u8()), in.text());
             default -> throw new MalformedException("answer " + kind + " is unknown");
         };
     }
 
-    private static Joined joined(Input in) throws MalformedException {
+    private static Joined decodeJoined(Input in) throws MalformedException {
         ClusterId cluster;
         try {
             cluster = new ClusterId(in.text());
@@ -140,10 +140,15 @@ public final class JoinCodec {
         return new Joined(cluster, log);
     }
 
-    private static void checkFormat(String what, int found) throws MalformedException {
-        if (found != FORMAT) {
+    private static void checkFormat(String messageName, int format) throws MalformedException {
+        if (format != FORMAT) {
             throw new MalformedException(
-                    "a " + what + " of format " + found + "; this version supports " + FORMAT);
+                    "a "
+                            + messageName
+                            + " of format "
+                            + format
+                            + "; this version supports "
+                            + FORMAT);
         }
     }
 }

@@ -2,7 +2,7 @@ package coterie.replication.membership;
 
 import coterie.consensus.Snapshot;
 import coterie.replication.membership.JoinResponse.Reason;
-import coterie.replication.membership.JoinResponse.Refused;
+import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MemberAddress;
@@ -35,18 +35,18 @@ public final class JoinHandler {
     private final ClusterId cluster;
     private final ClusterView view;
     private final ClusterChanges changes;
-    private final Log log;
+    private final SnapshotSource snapshotSource;
 
     /** Supplies the committed metadata log, as far as this node has learned it. */
     @FunctionalInterface
-    public interface Log {
+    public interface SnapshotSource {
 
         /**
          * Tells it.
          *
          * @param listener hears of it, on the mailbox of a shard
          */
-        void present(Consumer<Snapshot> listener);
+        void readSnapshot(Consumer<Snapshot> listener);
     }
 
     /**
@@ -54,64 +54,70 @@ public final class JoinHandler {
      * @param view how this node sees it
      * @param changes by which this node changes it
      */
-    public JoinHandler(ClusterId cluster, ClusterView view, ClusterChanges changes, Log log) {
+    public JoinHandler(
+            ClusterId cluster,
+            ClusterView view,
+            ClusterChanges changes,
+            SnapshotSource snapshotSource) {
         this.cluster = cluster;
         this.view = view;
         this.changes = changes;
-        this.log = log;
+        this.snapshotSource = snapshotSource;
     }
 
     /**
      * Somebody asks something.
      *
-     * @param query the bytes of a {@link JoinRequest}, or any others
-     * @param answer takes the answer, once, now or later
+     * @param requestBytes the bytes of a {@link JoinRequest}, or any others
+     * @param onResponse takes the answer, once, now or later
      */
-    public void asked(byte[] query, Consumer<JoinResponse> answer) {
+    public void handle(byte[] requestBytes, Consumer<JoinResponse> onResponse) {
         JoinRequest request;
         try {
-            request = JoinCodec.decodeRequest(query);
+            request = JoinCodec.decodeRequest(requestBytes);
         } catch (MalformedException e) {
-            answer.accept(
-                    new Refused(
+            onResponse.accept(
+                    new Rejected(
                             Reason.MALFORMED, "the join request is invalid: " + e.getMessage()));
             return;
         }
-        asked(request, answer);
+        handle(request, onResponse);
     }
 
-    private void asked(JoinRequest request, Consumer<JoinResponse> answer) {
-        ClusterMetadata agreed = view.agreed();
-        Refused rejection = objection(request, agreed);
+    private void handle(JoinRequest request, Consumer<JoinResponse> onResponse) {
+        ClusterMetadata metadata = view.metadata();
+        Rejected rejection = validate(request, metadata);
         if (rejection != null) {
-            answer.accept(rejection);
-        } else if (agreed.membership().states().containsKey(request.member().id())) {
-            welcome(request, answer);
+            onResponse.accept(rejection);
+        } else if (metadata.membership().states().containsKey(request.member().id())) {
+            respondWithSnapshot(request, onResponse);
         } else {
-            Command begin = new Command.Begin(change(request), request.address());
-            changes.propose(begin, TIMEOUT_NANOS, decision -> decided(request, decision, answer));
+            Command begin = new Command.Begin(ringChangeFor(request), request.address());
+            changes.propose(
+                    begin, TIMEOUT_NANOS, result -> onProposalResult(request, result, onResponse));
         }
     }
 
     /** A member that this node cannot reach is given up: whoever replaces it waits for nothing. */
-    private RingChange change(JoinRequest request) {
+    private RingChange ringChangeFor(JoinRequest request) {
         NodeId replaced = request.replaces();
         return replaced == null
                 ? new RingChange.Join(request.member())
                 : new RingChange.Replace(replaced, request.member(), !view.isReachable(replaced));
     }
 
-    private void decided(
-            JoinRequest request, ProposalResult decision, Consumer<JoinResponse> answer) {
-        switch (decision) {
-            case ProposalResult.Agreed _ -> welcome(request, answer);
-            case ProposalResult.Rejected rejected -> rejected(request, rejected.verdict(), answer);
-            case ProposalResult.NotAgreed notAgreed ->
-                    answer.accept(new Refused(Reason.NOT_AGREED, notAgreed.why()));
+    private void onProposalResult(
+            JoinRequest request, ProposalResult result, Consumer<JoinResponse> onResponse) {
+        switch (result) {
+            case ProposalResult.Committed _ -> respondWithSnapshot(request, onResponse);
+            case ProposalResult.Rejected rejected ->
+                    onRejected(request, rejected.rejection(), onResponse);
+            case ProposalResult.NotCommitted notCommitted ->
+                    onResponse.accept(new Rejected(Reason.NOT_COMMITTED, notCommitted.reason()));
             case ProposalResult.Unknown _ ->
-                    answer.accept(
-                            new Refused(
-                                    Reason.NOT_AGREED,
+                    onResponse.accept(
+                            new Rejected(
+                                    Reason.NOT_COMMITTED,
                                     "a majority of the voters "
                                             + changes.metadataLog().voters()
                                             + " did not agree in time"));
@@ -119,39 +125,41 @@ public final class JoinHandler {
     }
 
     /** What stood in the way stands in the state that is agreed on now. */
-    private void rejected(
-            JoinRequest request, RingChangeResult.Rejected verdict, Consumer<JoinResponse> answer) {
-        ClusterMetadata agreed = view.agreed();
-        Refused rejection = objection(request, agreed);
+    private void onRejected(
+            JoinRequest request,
+            RingChangeResult.Rejected cause,
+            Consumer<JoinResponse> onResponse) {
+        ClusterMetadata metadata = view.metadata();
+        Rejected rejection = validate(request, metadata);
         if (rejection != null) {
-            answer.accept(rejection);
-        } else if (agreed.membership().states().containsKey(request.member().id())) {
-            welcome(request, answer);
+            onResponse.accept(rejection);
+        } else if (metadata.membership().states().containsKey(request.member().id())) {
+            respondWithSnapshot(request, onResponse);
         } else {
-            answer.accept(new Refused(Reason.REJECTED, verdict.detail()));
+            onResponse.accept(new Rejected(Reason.REJECTED, cause.detail()));
         }
     }
 
     /** Why the node cannot be a member by what is agreed on, or null where it can be, or is one. */
-    private @Nullable Refused objection(JoinRequest request, ClusterMetadata agreed) {
+    private @Nullable Rejected validate(JoinRequest request, ClusterMetadata metadata) {
         NodeId id = request.member().id();
-        if (!agreed.membership().states().containsKey(view.self())) {
-            return new Refused(
+        if (!metadata.membership().states().containsKey(view.self())) {
+            return new Rejected(
                     Reason.OTHER,
                     view.self() + " is no longer a member; join through another node");
         }
-        if (request.newestState() < MetadataCodec.formatOf(agreed)) {
-            return new Refused(
+        if (request.newestMetadataFormat() < MetadataCodec.formatOf(metadata)) {
+            return new Rejected(
                     Reason.OTHER_FORMAT,
                     id
                             + " supports cluster metadata up to format "
-                            + request.newestState()
+                            + request.newestMetadataFormat()
                             + ", but the cluster uses format "
-                            + MetadataCodec.formatOf(agreed)
+                            + MetadataCodec.formatOf(metadata)
                             + "; upgrade the node");
         }
         if (!request.formats().equals(JoinCodec.formats())) {
-            return new Refused(
+            return new Rejected(
                     Reason.OTHER_FORMAT,
                     id
                             + " reads "
@@ -162,7 +170,7 @@ public final class JoinHandler {
                             + JoinCodec.formats());
         }
         if (request.cluster() != null && !request.cluster().equals(cluster)) {
-            return new Refused(
+            return new Rejected(
                     Reason.OTHER_CLUSTER,
                     "the data directory of "
                             + id
@@ -173,30 +181,33 @@ public final class JoinHandler {
                             + " belongs to the cluster "
                             + cluster);
         }
-        MemberState state = agreed.membership().states().get(id);
-        MemberAddress known = agreed.addresses().get(id);
-        if (agreed.membership().former().contains(id) || state == MemberState.REMOVED) {
-            return new Refused(
+        MemberState state = metadata.membership().states().get(id);
+        MemberAddress registeredAddress = metadata.addresses().get(id);
+        if (metadata.membership().formerMembers().contains(id) || state == MemberState.REMOVED) {
+            return new Rejected(
                     Reason.ID_USED_BEFORE, id + " was a member before; ids cannot be reused");
         }
         if (state != null) {
-            return known != null && request.isFrom(known)
+            return registeredAddress != null && request.hasSamePeerAddress(registeredAddress)
                     ? null
-                    : new Refused(
+                    : new Rejected(
                             Reason.ID_IN_USE,
                             id
                                     + " is already a member, at "
-                                    + (known == null ? "an unknown address" : known.peer())
+                                    + (registeredAddress == null
+                                            ? "an unknown address"
+                                            : registeredAddress.peer())
                                     + "; choose another id");
         }
-        Refused taken = addressTaken(request, agreed);
-        return taken != null ? taken : changeInProgress(agreed);
+        Rejected addressConflict = checkAddressIsFree(request, metadata);
+        return addressConflict != null ? addressConflict : checkNoChangeInProgress(metadata);
     }
 
-    private static @Nullable Refused addressTaken(JoinRequest request, ClusterMetadata agreed) {
-        for (Map.Entry<NodeId, MemberAddress> member : agreed.addresses().entrySet()) {
-            if (request.isFrom(member.getValue())) {
-                return new Refused(
+    private static @Nullable Rejected checkAddressIsFree(
+            JoinRequest request, ClusterMetadata metadata) {
+        for (Map.Entry<NodeId, MemberAddress> member : metadata.addresses().entrySet()) {
+            if (request.hasSamePeerAddress(member.getValue())) {
+                return new Rejected(
                         Reason.ADDRESS_IN_USE,
                         member.getKey() + " already has the address " + member.getValue().peer());
             }
@@ -204,32 +215,32 @@ public final class JoinHandler {
         return null;
     }
 
-    private static @Nullable Refused changeInProgress(ClusterMetadata agreed) {
-        PendingRingChange change = agreed.membership().undertaking();
+    private static @Nullable Rejected checkNoChangeInProgress(ClusterMetadata metadata) {
+        PendingRingChange change = metadata.membership().pendingChange();
         return change == null
                 ? null
-                : new Refused(
-                        Reason.CHANGE_UNDER_WAY,
+                : new Rejected(
+                        Reason.CHANGE_IN_PROGRESS,
                         "another ring change is in progress: " + change.change());
     }
 
     /** Tells it all that is agreed on, unless it has been undone meanwhile. */
-    private void welcome(JoinRequest request, Consumer<JoinResponse> answer) {
-        log.present(present -> {
+    private void respondWithSnapshot(JoinRequest request, Consumer<JoinResponse> onResponse) {
+        snapshotSource.readSnapshot(snapshot -> {
             NodeId id = request.member().id();
-            answer.accept(
-                    isMember(id, present)
-                            ? new JoinResponse.Joined(cluster, present)
-                            : new Refused(
+            onResponse.accept(
+                    isMember(id, snapshot)
+                            ? new JoinResponse.Joined(cluster, snapshot)
+                            : new Rejected(
                                     Reason.ID_USED_BEFORE,
                                     id
                                             + " became a member, but the change was cancelled; ids cannot be reused"));
         });
     }
 
-    private static boolean isMember(NodeId id, Snapshot present) {
+    private static boolean isMember(NodeId id, Snapshot snapshot) {
         try {
-            byte[] state = present.state().toArray();
+            byte[] state = snapshot.state().toArray();
             return MetadataCodec.decodeState(state).membership().states().containsKey(id);
         } catch (MalformedException e) {
             throw new IllegalStateException("a state that this node made itself", e);

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param replaces the member whose partitions it takes over, or null
  * @param cluster the cluster that its data directory belongs to, or null if the directory is empty
  * @param formats the formats that it can read
- * @param newestState the newest metadata format that it can read, which may be newer than the one
- *     in {@code formats}
+ * @param newestMetadataFormat the newest metadata format that it can read, which may be newer than
+ *     the one in {@code formats}
  */
 public record JoinRequest(
         Member member,
@@ -25,7 +25,7 @@ public record JoinRequest(
         @Nullable NodeId replaces,
         @Nullable ClusterId cluster,
         Formats formats,
-        int newestState) {
+        int newestMetadataFormat) {
 
     /** Of a node that runs this program. */
     public JoinRequest(
@@ -59,7 +59,7 @@ public record JoinRequest(
     }
 
     /** Whether whoever asks is going to be found where a member is found. */
-    boolean isFrom(MemberAddress known) {
-        return address.peer().equals(known.peer());
+    boolean hasSamePeerAddress(MemberAddress other) {
+        return address.peer().equals(other.peer());
     }
 }

@@ -10,16 +10,16 @@ public sealed interface JoinResponse {
      * The node is now a member.
      *
      * @param cluster the cluster that it joined
-     * @param log the snapshot from which the node starts, which includes its own membership
+     * @param logSnapshot the snapshot from which the node starts, which includes its own membership
      */
-    record Joined(ClusterId cluster, Snapshot log) implements JoinResponse {}
+    record Joined(ClusterId cluster, Snapshot logSnapshot) implements JoinResponse {}
 
     /**
      * This request did not make the node a member.
      *
      * @param detail an explanation for the operator
      */
-    record Refused(Reason reason, String detail) implements JoinResponse {}
+    record Rejected(Reason reason, String detail) implements JoinResponse {}
 
     /** Why a node did not become a member. The codes go over the wire and never change. */
     enum Reason {
@@ -38,9 +38,9 @@ public sealed interface JoinResponse {
         /** A member is found at that address. */
         ADDRESS_IN_USE(6),
         /** Another change of the ring is in progress; it can be asked again after that. */
-        CHANGE_UNDER_WAY(7),
+        CHANGE_IN_PROGRESS(7),
         /** No majority of the voters has agreed in time; the same request can be asked again. */
-        NOT_AGREED(8),
+        NOT_COMMITTED(8),
         /** The cluster does not grant it, as the member to be replaced is none. */
         REJECTED(9);
 
@@ -64,8 +64,8 @@ public sealed interface JoinResponse {
         }
 
         /** Whether the same request may be answered otherwise soon. */
-        public boolean mayPass() {
-            return this == CHANGE_UNDER_WAY || this == NOT_AGREED;
+        public boolean isRetryable() {
+            return this == CHANGE_IN_PROGRESS || this == NOT_COMMITTED;
         }
     }
 }

@@ -13,7 +13,7 @@ package coterie.replication.membership;
 public final class Lease {
 
     private final LeaseTerm term;
-    private long grantedForNanos;
+    private long startNanos;
     private volatile long endNanos;
 
     /**
@@ -23,28 +23,29 @@ public final class Lease {
      */
     public Lease(LeaseTerm term, long nowNanos) {
         this.term = term;
-        this.grantedForNanos = nowNanos;
+        this.startNanos = nowNanos;
         this.endNanos = nowNanos;
     }
 
     /**
      * It was given.
      *
-     * @param askedAtNanos when this node asked for it: it lasts from then, however late the answer
+     * @param requestedAtNanos when this node asked for it: it lasts from then, however late the
+     *     answer
      */
-    void granted(long askedAtNanos) {
-        long until = askedAtNanos + term.heldNanos();
-        if (until - endNanos > 0) {
-            grantedForNanos = askedAtNanos;
-            endNanos = until;
+    void onGranted(long requestedAtNanos) {
+        long newEndNanos = requestedAtNanos + term.holderValidityNanos();
+        if (newEndNanos - endNanos > 0) {
+            startNanos = requestedAtNanos;
+            endNanos = newEndNanos;
         }
     }
 
     /** A shorter term applies at once. A longer one applies from the next grant. */
-    void termChanged() {
-        long until = grantedForNanos + term.heldNanos();
-        if (until - endNanos < 0) {
-            endNanos = until;
+    void onTermChanged() {
+        long newEndNanos = startNanos + term.holderValidityNanos();
+        if (newEndNanos - endNanos < 0) {
+            endNanos = newEndNanos;
         }
     }
 

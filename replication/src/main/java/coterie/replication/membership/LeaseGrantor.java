@@ -24,35 +24,35 @@ import java.util.TreeMap;
  */
 final class LeaseGrantor {
 
-    private final LeaseTerm term;
-    private final PendingReplicaCounts toMake;
-    private final SortedMap<NodeId, Question> waiting = new TreeMap<>();
-    private final SortedMap<NodeId, Question> later = new TreeMap<>();
+    private final LeaseTerm leaseTerm;
+    private final PendingReplicaCounts pendingReplicas;
+    private final SortedMap<NodeId, PendingReport> oldestReports = new TreeMap<>();
+    private final SortedMap<NodeId, PendingReport> newestReports = new TreeMap<>();
     private final SortedMap<NodeId, TransferStatus> transfers = new TreeMap<>();
     private final ClockSurvey steadyClocks = new ClockSurvey();
     private final ClockSurvey wallClocks = new ClockSurvey();
-    private long termOfLeading;
-    private LeaseTable book;
-    private Epoch allHaveCome = Epoch.FIRST;
+    private long leadershipTerm;
+    private LeaseTable leaseTable;
+    private Epoch epochReachedByAll = Epoch.FIRST;
 
-    private record Question(RingReport report, long heardAtNanos) {}
+    private record PendingReport(RingReport report, long receivedAtNanos) {}
 
     /** A response and its recipient. */
-    record Answer(NodeId to, LeaseGrant grant) {}
+    record OutgoingGrant(NodeId to, LeaseGrant grant) {}
 
-    LeaseGrantor(LeaseTerm term, long nowNanos, PendingReplicaCounts toMake) {
-        this.term = term;
-        this.toMake = toMake;
-        this.book = new LeaseTable(term, nowNanos);
+    LeaseGrantor(LeaseTerm leaseTerm, long nowNanos, PendingReplicaCounts pendingReplicas) {
+        this.leaseTerm = leaseTerm;
+        this.pendingReplicas = pendingReplicas;
+        this.leaseTable = new LeaseTable(leaseTerm, nowNanos);
     }
 
     /** A member reports. One request of each waits, and the newest of those that come meanwhile. */
-    void heard(NodeId member, RingReport report, long nowNanos) {
-        steadyClocks.heard(member, report.steadyMillis(), nowNanos);
-        wallClocks.heard(member, report.wallMillis(), nowNanos);
-        Question request = new Question(report, nowNanos);
-        if (waiting.putIfAbsent(member, request) != null) {
-            later.put(member, request);
+    void onReport(NodeId member, RingReport report, long nowNanos) {
+        steadyClocks.recordClock(member, report.steadyMillis(), nowNanos);
+        wallClocks.recordClock(member, report.wallMillis(), nowNanos);
+        PendingReport request = new PendingReport(report, nowNanos);
+        if (oldestReports.putIfAbsent(member, request) != null) {
+            newestReports.put(member, request);
         }
     }
 
@@ -60,83 +60,86 @@ final class LeaseGrantor {
      * This node leads, and goes by all that was chosen before the notice's time.
      *
      * @param membership what it goes by
-     * @param knownSinceNanos since when it goes by its epoch
+     * @param epochAdoptedAtNanos since when it goes by its epoch
      * @return what is to be sent
      */
-    List<Answer> confirmed(
-            LogNotification.LeadershipConfirmed notice,
+    List<OutgoingGrant> onLeadershipConfirmed(
+            LogNotification.LeadershipConfirmed confirmation,
             Membership membership,
-            long knownSinceNanos,
+            long epochAdoptedAtNanos,
             long nowNanos) {
-        if (notice.term() != termOfLeading) {
-            termOfLeading = notice.term();
-            book = new LeaseTable(term, nowNanos);
-            allHaveCome = Epoch.FIRST;
+        if (confirmation.term() != leadershipTerm) {
+            leadershipTerm = confirmation.term();
+            leaseTable = new LeaseTable(leaseTerm, nowNanos);
+            epochReachedByAll = Epoch.FIRST;
             transfers.clear();
         }
         Set<NodeId> members = membership.states().keySet();
-        waiting.keySet().retainAll(members);
-        later.keySet().retainAll(members);
+        oldestReports.keySet().retainAll(members);
+        newestReports.keySet().retainAll(members);
         transfers.keySet().retainAll(members);
-        book.retain(members, notice.sinceNanos());
-        SortedMap<NodeId, Question> due = takeHeardUntil(notice.sinceNanos());
-        due.forEach((member, request) -> note(member, request, membership.epoch()));
-        if (mayPass(membership, notice.sinceNanos(), knownSinceNanos)) {
-            allHaveCome = membership.epoch();
+        leaseTable.removeExpiredNonMembers(members, confirmation.sinceNanos());
+        SortedMap<NodeId, PendingReport> confirmedReports =
+                takeReportsReceivedBy(confirmation.sinceNanos());
+        confirmedReports.forEach(
+                (member, request) -> recordReport(member, request, membership.epoch()));
+        if (canAdvanceRing(membership, confirmation.sinceNanos(), epochAdoptedAtNanos)) {
+            epochReachedByAll = membership.epoch();
         }
-        if (due.isEmpty()) {
+        if (confirmedReports.isEmpty()) {
             return List.of();
         }
-        TransferStatus together = together(membership);
+        TransferStatus totalProgress = totalProgress(membership);
         long clusterMillis =
-                steadyClocks.clusterMillis(membership.states(), term.nanos(), nowNanos);
-        long majorityMillis = wallClocks.clusterMillis(membership.states(), term.nanos(), nowNanos);
-        List<Answer> answers = new ArrayList<>();
-        due.forEach((member, request) -> {
-            boolean given = hasCome(request, membership.epoch());
-            long number = request.report().number();
-            answers.add(
-                    new Answer(
+                steadyClocks.clusterMillis(membership.states(), leaseTerm.nanos(), nowNanos);
+        long majorityMillis =
+                wallClocks.clusterMillis(membership.states(), leaseTerm.nanos(), nowNanos);
+        List<OutgoingGrant> grants = new ArrayList<>();
+        confirmedReports.forEach((member, request) -> {
+            boolean isGranted = hasReachedEpoch(request, membership.epoch());
+            long number = request.report().reportNumber();
+            grants.add(
+                    new OutgoingGrant(
                             member,
                             new LeaseGrant(
                                     number,
-                                    given,
-                                    allHaveCome,
-                                    notice.next(),
-                                    together,
+                                    isGranted,
+                                    epochReachedByAll,
+                                    confirmation.nextSlot(),
+                                    totalProgress,
                                     clusterMillis,
                                     majorityMillis)));
         });
-        return answers;
+        return grants;
     }
 
-    private SortedMap<NodeId, Question> takeHeardUntil(long nanos) {
-        SortedMap<NodeId, Question> due = new TreeMap<>();
-        waiting.forEach((member, request) -> {
-            if (nanos - request.heardAtNanos() >= 0) {
-                due.put(member, request);
+    private SortedMap<NodeId, PendingReport> takeReportsReceivedBy(long nanos) {
+        SortedMap<NodeId, PendingReport> confirmedReports = new TreeMap<>();
+        oldestReports.forEach((member, request) -> {
+            if (nanos - request.receivedAtNanos() >= 0) {
+                confirmedReports.put(member, request);
             }
         });
-        for (NodeId member : due.keySet()) {
-            waiting.remove(member);
-            Question next = later.remove(member);
+        for (NodeId member : confirmedReports.keySet()) {
+            oldestReports.remove(member);
+            PendingReport next = newestReports.remove(member);
             if (next != null) {
-                waiting.put(member, next);
+                oldestReports.put(member, next);
             }
         }
-        return due;
+        return confirmedReports;
     }
 
     /** Noted before it is given. */
-    private void note(NodeId member, Question request, Epoch newest) {
+    private void recordReport(NodeId member, PendingReport request, Epoch epoch) {
         transfers.put(member, request.report().transfers());
-        if (hasCome(request, newest)) {
-            book.asked(member, request.report().epoch(), request.heardAtNanos());
+        if (hasReachedEpoch(request, epoch)) {
+            leaseTable.recordRequest(member, request.report().epoch(), request.receivedAtNanos());
         }
     }
 
-    private static boolean hasCome(Question request, Epoch newest) {
-        return request.report().epoch().compareTo(newest) >= 0;
+    private static boolean hasReachedEpoch(PendingReport request, Epoch epoch) {
+        return request.report().epoch().compareTo(epoch) >= 0;
     }
 
     /**
@@ -146,10 +149,11 @@ final class LeaseGrantor {
      * knew then: a later leader may have given leases since, but none to a member that is behind
      * that epoch. And not before a whole term of leading: whom others gave leases is not known.
      */
-    boolean mayPass(Membership membership, long ledUntilNanos, long knownSinceNanos) {
-        return ledUntilNanos - knownSinceNanos >= 0
-                && book.isPastOver(ledUntilNanos)
-                && book.mayPass(membership.states().keySet(), membership.epoch(), ledUntilNanos);
+    boolean canAdvanceRing(Membership membership, long confirmedAtNanos, long epochAdoptedAtNanos) {
+        return confirmedAtNanos - epochAdoptedAtNanos >= 0
+                && leaseTable.haveEarlierLeasesExpired(confirmedAtNanos)
+                && leaseTable.canAdvanceRing(
+                        membership.states().keySet(), membership.epoch(), confirmedAtNanos);
     }
 
     /** How far each member is, as it has told last. */
@@ -158,16 +162,17 @@ final class LeaseGrantor {
     }
 
     /** Whoever has not told yet at this epoch counts as having made nothing. */
-    private TransferStatus together(Membership membership) {
+    private TransferStatus totalProgress(Membership membership) {
         Epoch epoch = membership.epoch();
-        SortedMap<NodeId, Integer> silent = new TreeMap<>(toMake.at(membership));
+        SortedMap<NodeId, Integer> unreported =
+                new TreeMap<>(pendingReplicas.countsFor(membership));
         TransferStatus sum = TransferStatus.idle(epoch);
-        for (Map.Entry<NodeId, TransferStatus> told : transfers.entrySet()) {
-            if (told.getValue().epoch().equals(epoch)) {
-                silent.remove(told.getKey());
-                sum = sum.plus(told.getValue(), LeaseGrant.MAX_RUNNING);
+        for (Map.Entry<NodeId, TransferStatus> entry : transfers.entrySet()) {
+            if (entry.getValue().epoch().equals(epoch)) {
+                unreported.remove(entry.getKey());
+                sum = sum.plus(entry.getValue(), LeaseGrant.MAX_LISTED_TRANSFERS);
             }
         }
-        return sum.plusFetches(silent.values().stream().mapToInt(Integer::intValue).sum());
+        return sum.plusFetches(unreported.values().stream().mapToInt(Integer::intValue).sum());
     }
 }

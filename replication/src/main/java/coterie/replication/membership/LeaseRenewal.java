@@ -13,40 +13,41 @@ import org.jspecify.annotations.Nullable;
  * Decides when a member reports its progress to the leader, which also requests a lease, and
  * handles the response.
  *
- * <p>A member reports three times per lease term, every {@link #BUSY_PAUSE_NANOS} during a ring
- * change, and soon after a change that the leader waits for. Each request has a random number, so
- * that a lease counts from the time of its request and never applies to a later run of this node.
+ * <p>A member reports three times per lease term, every {@link #RING_CHANGE_INTERVAL_NANOS} during
+ * a ring change, and soon after a change that the leader waits for. Each request has a random
+ * number, so that a lease counts from the time of its request and never applies to a later run of
+ * this node.
  */
 final class LeaseRenewal {
 
     /** How long it is silent at least. */
-    static final long MIN_PAUSE_NANOS = 100_000_000L;
+    static final long MIN_REPORT_INTERVAL_NANOS = 100_000_000L;
 
     /** How long it is silent at most while the ring changes. */
-    static final long BUSY_PAUSE_NANOS = 1_000_000_000L;
+    static final long RING_CHANGE_INTERVAL_NANOS = 1_000_000_000L;
 
     /** The most requests of which the answers are awaited; older ones are given up. */
-    static final int MAX_OPEN = 16;
+    static final int MAX_PENDING_REQUESTS = 16;
 
     /** The time in a slower response may be too far behind to replace a known one. */
-    static final long MAX_TIME_DELAY_NANOS = 2_000_000_000L;
+    static final long MAX_TIMELY_REPLY_NANOS = 2_000_000_000L;
 
     private final LeaseTerm term;
     private final Lease lease;
     private final RandomGenerator random;
-    private final Map<Long, Long> askedAtNanos = new LinkedHashMap<>();
-    private @Nullable Told last;
+    private final Map<Long, Long> sentNanosByRequest = new LinkedHashMap<>();
+    private @Nullable SentReport lastReport;
 
     /** A report that was sent, with its recipient and time. */
-    private record Told(NodeId leader, TransferStatus transfers, long atNanos) {
+    private record SentReport(NodeId leader, TransferStatus transfers, long atNanos) {
 
         /** Whether the leader may wait for what is so now. */
-        boolean isOutdated(NodeId nowLeader, TransferStatus now) {
-            return !nowLeader.equals(leader)
-                    || !now.epoch().equals(transfers.epoch())
-                    || now.fetchesLeft() != transfers.fetchesLeft()
-                    || now.handoversLeft() != transfers.handoversLeft()
-                    || now.dropsLeft() != transfers.dropsLeft();
+        boolean isOutdated(NodeId currentLeader, TransferStatus currentTransfers) {
+            return !currentLeader.equals(leader)
+                    || !currentTransfers.epoch().equals(transfers.epoch())
+                    || currentTransfers.fetchesLeft() != transfers.fetchesLeft()
+                    || currentTransfers.handoversLeft() != transfers.handoversLeft()
+                    || currentTransfers.dropsLeft() != transfers.dropsLeft();
         }
     }
 
@@ -60,53 +61,56 @@ final class LeaseRenewal {
      * What is to be sent to the one that leads now, or null if it is not time.
      *
      * @param transfers how far this member is
-     * @param isChanging whether the ring changes
+     * @param isRingChanging whether the ring changes
      */
-    @Nullable RingReport due(
-            NodeId leader, TransferStatus transfers, boolean isChanging, long nowNanos) {
-        if (!isDue(leader, transfers, isChanging, nowNanos)) {
+    @Nullable RingReport reportIfDue(
+            NodeId leader, TransferStatus transfers, boolean isRingChanging, long nowNanos) {
+        if (!isDue(leader, transfers, isRingChanging, nowNanos)) {
             return null;
         }
-        last = new Told(leader, transfers, nowNanos);
+        lastReport = new SentReport(leader, transfers, nowNanos);
         long number = random.nextLong();
-        askedAtNanos.put(number, nowNanos);
-        if (askedAtNanos.size() > MAX_OPEN) {
-            askedAtNanos.remove(askedAtNanos.keySet().iterator().next());
+        sentNanosByRequest.put(number, nowNanos);
+        if (sentNanosByRequest.size() > MAX_PENDING_REQUESTS) {
+            sentNanosByRequest.remove(sentNanosByRequest.keySet().iterator().next());
         }
         return new RingReport(number, transfers);
     }
 
     private boolean isDue(
-            NodeId leader, TransferStatus transfers, boolean isChanging, long nowNanos) {
-        Told told = last;
-        if (told == null) {
+            NodeId leader, TransferStatus transfers, boolean isRingChanging, long nowNanos) {
+        SentReport previous = lastReport;
+        if (previous == null) {
             return true;
         }
-        long silentNanos = nowNanos - told.atNanos();
-        long pauseNanos =
-                isChanging ? Math.min(BUSY_PAUSE_NANOS, term.renewalNanos()) : term.renewalNanos();
-        return silentNanos >= pauseNanos
-                || (silentNanos >= MIN_PAUSE_NANOS && told.isOutdated(leader, transfers));
+        long elapsedNanos = nowNanos - previous.atNanos();
+        long intervalNanos =
+                isRingChanging
+                        ? Math.min(RING_CHANGE_INTERVAL_NANOS, term.renewalNanos())
+                        : term.renewalNanos();
+        return elapsedNanos >= intervalNanos
+                || (elapsedNanos >= MIN_REPORT_INTERVAL_NANOS
+                        && previous.isOutdated(leader, transfers));
     }
 
     /** Requests that were made under the old term no longer count. */
-    void termChanged() {
-        askedAtNanos.clear();
-        last = null;
-        lease.termChanged();
+    void onTermChanged() {
+        sentNanosByRequest.clear();
+        lastReport = null;
+        lease.onTermChanged();
     }
 
     /** Makes the next report due after the shortest pause. */
-    void hurry(long nowNanos) {
-        if (last != null && nowNanos - last.atNanos() >= MIN_PAUSE_NANOS) {
-            last = null;
+    void requestEarlyReport(long nowNanos) {
+        if (lastReport != null && nowNanos - lastReport.atNanos() >= MIN_REPORT_INTERVAL_NANOS) {
+            lastReport = null;
         }
     }
 
-    /** Whether the response has come promptly. To be called before {@link #answered}. */
-    boolean isPrompt(LeaseGrant grant, long nowNanos) {
-        Long asked = askedAtNanos.get(grant.number());
-        return asked != null && nowNanos - asked <= MAX_TIME_DELAY_NANOS;
+    /** Whether the response has come promptly. To be called before {@link #acceptReply}. */
+    boolean isTimely(LeaseGrant grant, long nowNanos) {
+        Long sentAtNanos = sentNanosByRequest.get(grant.reportNumber());
+        return sentAtNanos != null && nowNanos - sentAtNanos <= MAX_TIMELY_REPLY_NANOS;
     }
 
     /**
@@ -114,11 +118,11 @@ final class LeaseRenewal {
      *
      * @return whether it is one, to a request of this life of the node
      */
-    boolean answered(LeaseGrant grant) {
-        Long asked = askedAtNanos.remove(grant.number());
-        if (asked != null && grant.given()) {
-            lease.granted(asked);
+    boolean acceptReply(LeaseGrant grant) {
+        Long sentAtNanos = sentNanosByRequest.remove(grant.reportNumber());
+        if (sentAtNanos != null && grant.isGranted()) {
+            lease.onGranted(sentAtNanos);
         }
-        return asked != null;
+        return sentAtNanos != null;
     }
 }

@@ -23,73 +23,73 @@ import org.jspecify.annotations.Nullable;
 final class LeaseTable {
 
     private final LeaseTerm term;
-    private final long ledSinceNanos;
+    private final long leaderSinceNanos;
     private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
 
     /** When a member last requested a lease, and the epoch that it had reached. */
-    private record Entry(long askedAtNanos, Epoch acknowledged) {}
+    private record Entry(long requestedAtNanos, Epoch reachedEpoch) {}
 
     /**
-     * @param ledSinceNanos when a majority followed this one, or later
+     * @param leaderSinceNanos when a majority followed this one, or later
      */
-    LeaseTable(LeaseTerm term, long ledSinceNanos) {
+    LeaseTable(LeaseTerm term, long leaderSinceNanos) {
         this.term = term;
-        this.ledSinceNanos = ledSinceNanos;
+        this.leaderSinceNanos = leaderSinceNanos;
     }
 
     /**
      * A member asks for a lease. To be noted before it is given.
      *
-     * @param acknowledged the epoch that it has come to, with no request of an older one in flight
+     * @param reachedEpoch the epoch that it has come to, with no request of an older one in flight
      */
-    void asked(NodeId member, Epoch acknowledged, long nowNanos) {
-        entries.put(member, new Entry(nowNanos, acknowledged));
+    void recordRequest(NodeId member, Epoch reachedEpoch, long nowNanos) {
+        entries.put(member, new Entry(nowNanos, reachedEpoch));
     }
 
     /** Forgets all but these, and those whose leases may not have run out. */
-    void retain(Collection<NodeId> members, long nowNanos) {
+    void removeExpiredNonMembers(Collection<NodeId> members, long nowNanos) {
         entries.entrySet()
                 .removeIf(entry ->
                         !members.contains(entry.getKey())
-                                && isSurelyOver(entry.getValue(), nowNanos));
+                                && hasCertainlyExpired(entry.getValue(), nowNanos));
     }
 
     /**
      * Whether all that others have given has surely run out. Until then nothing may be concluded
      * from nobody being known to have a lease: somebody may who is no member any more.
      */
-    boolean isPastOver(long nowNanos) {
-        return isSurelyOver(null, nowNanos);
+    boolean haveEarlierLeasesExpired(long nowNanos) {
+        return hasCertainlyExpired(null, nowNanos);
     }
 
     /**
      * Whether everybody has come to the epoch, or its lease has surely run out: the members, and
      * whoever was one when it was given a lease.
      */
-    boolean mayPass(Collection<NodeId> members, Epoch epoch, long nowNanos) {
-        return waitingFor(members, epoch, nowNanos).isEmpty();
+    boolean canAdvanceRing(Collection<NodeId> members, Epoch epoch, long nowNanos) {
+        return blockingNodes(members, epoch, nowNanos).isEmpty();
     }
 
-    /** Those for which {@link #mayPass} waits, in their order. */
-    List<NodeId> waitingFor(Collection<NodeId> members, Epoch epoch, long nowNanos) {
+    /** Those for which {@link #canAdvanceRing} waits, in their order. */
+    List<NodeId> blockingNodes(Collection<NodeId> members, Epoch epoch, long nowNanos) {
         List<NodeId> waiting = new ArrayList<>();
-        SortedSet<NodeId> all = new TreeSet<>(members);
-        all.addAll(entries.keySet());
-        for (NodeId member : all) {
+        SortedSet<NodeId> nodes = new TreeSet<>(members);
+        nodes.addAll(entries.keySet());
+        for (NodeId member : nodes) {
             Entry entry = entries.get(member);
-            boolean hasCome = entry != null && entry.acknowledged().compareTo(epoch) >= 0;
-            if (!hasCome && !isSurelyOver(entry, nowNanos)) {
+            boolean hasReachedEpoch = entry != null && entry.reachedEpoch().compareTo(epoch) >= 0;
+            if (!hasReachedEpoch && !hasCertainlyExpired(entry, nowNanos)) {
                 waiting.add(member);
             }
         }
         return waiting;
     }
 
-    private boolean isSurelyOver(@Nullable Entry entry, long nowNanos) {
-        long since = ledSinceNanos;
-        if (entry != null && entry.askedAtNanos() - since > 0) {
-            since = entry.askedAtNanos();
+    private boolean hasCertainlyExpired(@Nullable Entry entry, long nowNanos) {
+        long startNanos = leaderSinceNanos;
+        if (entry != null && entry.requestedAtNanos() - startNanos > 0) {
+            startNanos = entry.requestedAtNanos();
         }
-        return nowNanos - since > term.surelyOverNanos();
+        return nowNanos - startNanos > term.grantorExpiryNanos();
     }
 }

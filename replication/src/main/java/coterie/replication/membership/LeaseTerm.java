@@ -32,43 +32,44 @@ public final class LeaseTerm {
 
     /** Follows the cluster, and returns whether the length of this node's leases has changed. */
     boolean adopt(@Nullable ClusterMetadata state) {
-        long before = nanos();
-        long usual = LeaseMetadata.DEFAULT.heldNanos();
+        long previousNanos = nanos();
+        long defaultNanos = LeaseMetadata.DEFAULT.durationNanos();
         lease =
                 state != null && state.supports(ClusterVersion.V0_3)
                         ? state.lease()
                         : new LeaseMetadata(
-                                Math.min(configuredNanos, usual), Math.max(configuredNanos, usual));
-        return nanos() != before;
+                                Math.min(configuredNanos, defaultNanos),
+                                Math.max(configuredNanos, defaultNanos));
+        return nanos() != previousNanos;
     }
 
     /**
      * What a leader with this setting proposes, or null. The first such command also raises the
      * version to {@link ClusterVersion#V0_3}.
      *
-     * @param hasPassed whether every member has adopted the epoch, or holds no lease
+     * @param isEpochAdopted whether every member has adopted the epoch, or holds no lease
      */
-    @Nullable Command due(ClusterMetadata state, boolean hasPassed) {
-        LeaseMetadata agreed = state.lease();
+    @Nullable Command commandIfDue(ClusterMetadata state, boolean isEpochAdopted) {
+        LeaseMetadata recorded = state.lease();
         boolean isDue =
                 !state.supports(ClusterVersion.V0_3)
-                        || agreed.heldNanos() != configuredNanos
-                        || (hasPassed && agreed.awaitedNanos() != configuredNanos);
-        return isDue && state.membership().undertaking() == null
+                        || recorded.durationNanos() != configuredNanos
+                        || (isEpochAdopted && recorded.leaderWaitNanos() != configuredNanos);
+        return isDue && state.membership().pendingChange() == null
                 ? new Command.SetLease(configuredNanos, state.membership().epoch())
                 : null;
     }
 
     /** How long a lease lasts by a clock that is right. */
     long nanos() {
-        return lease.heldNanos();
+        return lease.durationNanos();
     }
 
     /**
      * How long whoever has the lease may count on it, by its own clock since it asked. A clock that
      * loses one part in a hundred shows this much after no more than the whole time.
      */
-    long heldNanos() {
+    long holderValidityNanos() {
         return nanos() - nanos() / DRIFT_DIVISOR;
     }
 
@@ -77,8 +78,8 @@ public final class LeaseTerm {
      * it was asked. A clock that gains one part in a hundred shows this much after no less than the
      * whole time.
      */
-    long surelyOverNanos() {
-        return lease.awaitedNanos() + lease.awaitedNanos() / DRIFT_DIVISOR + 1;
+    long grantorExpiryNanos() {
+        return lease.leaderWaitNanos() + lease.leaderWaitNanos() / DRIFT_DIVISOR + 1;
     }
 
     /** How often to renew: so often that two renewals may be lost. */

@@ -46,80 +46,81 @@ public final class MetadataLog {
     private static final int GRACE_TICKS = 4;
 
     /** Of so many ticks a log that is at rest gets one. */
-    private static final int RESTING_TICKS = 5;
+    private static final int IDLE_TICKS = 5;
 
     /** A leader that nobody has confirmed for so many ticks has missed a heartbeat's answer. */
-    private static final int DOUBT_TICKS = 20;
+    private static final int MISSED_HEARTBEAT_TICKS = 20;
 
     /**
      * The most inputs of which the consequences wait for the disk. Beyond them time stands still
      * for the protocol, messages are lost, as they may be, and proposals are rejected.
      */
-    static final int MAX_WAITING = 1_024;
+    static final int MAX_AWAITING_DISK = 1_024;
 
-    private final ConsensusProtocol keeping;
+    private final ConsensusProtocol protocol;
     private final Environment environment;
     private final StateStore store;
     private final MetadataLogListener listener;
-    private final List<Consumer<ClusterMetadata>> followers = new ArrayList<>();
-    private final List<Consumer<LogNotification.LeadershipConfirmed>> confirmed = new ArrayList<>();
-    private final MetadataStateMachine agreed;
+    private final List<Consumer<ClusterMetadata>> metadataListeners = new ArrayList<>();
+    private final List<Consumer<LogNotification.LeadershipConfirmed>> leadershipListeners =
+            new ArrayList<>();
+    private final MetadataStateMachine stateMachine;
     private final ReplicatedLog log;
     private final Ticker ticker;
-    private final TreeMap<ProposalId, Asked> asked = new TreeMap<>();
-    private final Deque<Runnable> waiting = new ArrayDeque<>();
-    private LogState disk;
-    private boolean isUnsaved;
-    private boolean isSettling;
+    private final TreeMap<ProposalId, PendingProposal> pendingProposals = new TreeMap<>();
+    private final Deque<Runnable> awaitingDisk = new ArrayDeque<>();
+    private LogState logState;
+    private boolean hasUnsavedChanges;
+    private boolean isSaving;
     private long confirmedNanos;
-    private volatile MetadataLogView view = MetadataLogView.NOBODY;
-    private volatile @Nullable ClusterMetadata published;
+    private volatile MetadataLogView view = MetadataLogView.EMPTY;
+    private volatile @Nullable ClusterMetadata publishedMetadata;
 
     /** The listener of a pending proposal, and the timer that ends its wait if the disk hangs. */
-    private record Asked(Consumer<ProposalResult> listener, Environment.Timer deadline) {}
+    private record PendingProposal(Consumer<ProposalResult> listener, Environment.Timer deadline) {}
 
     /**
      * @param self this node
-     * @param found what the store holds
+     * @param storedState what the store holds
      * @param store where it is to be kept
      */
     public MetadataLog(
             NodeId self,
-            LogState found,
+            LogState storedState,
             StateStore store,
             Environment environment,
             MetadataLogListener listener) {
-        this(ConsensusProtocol.PAXOS, self, found, store, environment, listener);
+        this(ConsensusProtocol.PAXOS, self, storedState, store, environment, listener);
     }
 
     /** The same over any protocol. */
     public MetadataLog(
-            ConsensusProtocol keeping,
+            ConsensusProtocol protocol,
             NodeId self,
-            LogState found,
+            LogState storedState,
             StateStore store,
             Environment environment,
             MetadataLogListener listener) {
-        this.keeping = keeping;
+        this.protocol = protocol;
         this.environment = environment;
         this.store = store;
         this.listener = listener;
-        this.disk = found;
-        this.agreed = new MetadataStateMachine(listener::notUnderstood);
-        this.log = keeping.open(self, found, agreed, environment);
-        this.published = agreed.state();
+        this.logState = storedState;
+        this.stateMachine = new MetadataStateMachine(listener::onUndecodable);
+        this.log = protocol.open(self, storedState, stateMachine, environment);
+        this.publishedMetadata = stateMachine.state();
         this.ticker =
                 new Ticker(
                         environment,
-                        log.tickNanos(),
-                        RESTING_TICKS * log.tickNanos(),
-                        () -> isAtRest(self),
+                        log.tickIntervalNanos(),
+                        IDLE_TICKS * log.tickIntervalNanos(),
+                        () -> isIdle(self),
                         this::tick);
     }
 
     /** Has the follower hear of every state that is agreed on from now on; before the start. */
-    public void follow(Consumer<ClusterMetadata> follower) {
-        followers.add(follower);
+    public void addMetadataListener(Consumer<ClusterMetadata> metadataListener) {
+        metadataListeners.add(metadataListener);
     }
 
     /**
@@ -127,8 +128,8 @@ public final class MetadataLog {
      * confirmed that it does; before the start. By then this node goes by all that was chosen
      * before the time that the notice names.
      */
-    void whenConfirmed(Consumer<LogNotification.LeadershipConfirmed> listener) {
-        confirmed.add(listener);
+    void addLeadershipListener(Consumer<LogNotification.LeadershipConfirmed> listener) {
+        leadershipListeners.add(listener);
     }
 
     /** Begins to take part. */
@@ -139,53 +140,57 @@ public final class MetadataLog {
     /**
      * A leader whose heartbeat went unanswered has few tries left, and must not be late for one.
      */
-    private boolean isAtRest(NodeId self) {
+    private boolean isIdle(NodeId self) {
         long nowNanos = environment.nanos();
-        boolean isDoubted =
+        boolean hasMissedHeartbeat =
                 self.equals(log.leader(nowNanos))
-                        && nowNanos - confirmedNanos >= DOUBT_TICKS * log.tickNanos();
-        return log.isAtRest(nowNanos) && !isDoubted;
+                        && nowNanos - confirmedNanos
+                                >= MISSED_HEARTBEAT_TICKS * log.tickIntervalNanos();
+        return log.isIdle(nowNanos) && !hasMissedHeartbeat;
     }
 
     private void tick() {
-        if (hasRoom()) {
-            accept(log.tick(environment.nanos()));
+        if (hasCapacity()) {
+            applyEffects(log.tick(environment.nanos()));
         }
         NodeId leader = log.leader(environment.nanos());
         view = new MetadataLogView(leader, log.voters().nodes());
     }
 
     /** A peer, or this node itself, says something about the log. */
-    public void received(NodeId from, LogMessage message) {
-        Snapshot brought = message.snapshot();
-        boolean makesSense = brought == null || isState(brought.state());
-        if (makesSense && hasRoom()) {
-            accept(log.receive(from, message, environment.nanos()));
+    public void onMessage(NodeId from, LogMessage message) {
+        Snapshot snapshot = message.snapshot();
+        boolean isValid = snapshot == null || isValidMetadata(snapshot.state());
+        if (isValid && hasCapacity()) {
+            applyEffects(log.receive(from, message, environment.nanos()));
         }
     }
 
-    private boolean hasRoom() {
-        return waiting.size() < MAX_WAITING;
+    private boolean hasCapacity() {
+        return awaitingDisk.size() < MAX_AWAITING_DISK;
     }
 
     /** How many inputs have consequences that wait for the disk. */
-    int waiting() {
-        return waiting.size();
+    int awaitingDiskCount() {
+        return awaitingDisk.size();
     }
 
-    private boolean isState(Bytes bytes) {
+    private boolean isValidMetadata(Bytes bytes) {
         try {
             MetadataCodec.decodeState(bytes.toArray());
             return true;
         } catch (MalformedException e) {
-            listener.notUnderstood("a peer's snapshot: " + e.getMessage());
+            listener.onUndecodable("a peer's snapshot: " + e.getMessage());
             return false;
         }
     }
 
-    /** The directory is older than what this node has done: see {@link ReplicatedLog#forgot}. */
-    public void forgot() {
-        accept(log.forgot(environment.nanos()));
+    /**
+     * The directory is older than what this node has done: see {@link
+     * ReplicatedLog#onRollbackDetected}.
+     */
+    public void onRollbackDetected() {
+        applyEffects(log.onRollbackDetected(environment.nanos()));
     }
 
     /**
@@ -195,21 +200,22 @@ public final class MetadataLog {
      *     latest, even if the disk hangs
      */
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-        if (!hasRoom()) {
-            listener.accept(new ProposalResult.NotAgreed("this node's disk is not responding"));
+        if (!hasCapacity()) {
+            listener.accept(new ProposalResult.NotCommitted("this node's disk is not responding"));
             return;
         }
-        ProposalId id = log.nextId();
-        long waitNanos = timeoutNanos + GRACE_TICKS * log.tickNanos();
+        ProposalId id = log.newProposalId();
+        long waitNanos = timeoutNanos + GRACE_TICKS * log.tickIntervalNanos();
         Environment.Timer deadline =
-                environment.after(waitNanos, () -> answer(id, new ProposalResult.Unknown()));
-        asked.put(id, new Asked(listener, deadline));
+                environment.schedule(
+                        waitNanos, () -> completeProposal(id, new ProposalResult.Unknown()));
+        pendingProposals.put(id, new PendingProposal(listener, deadline));
         Entry entry = new Entry.Command(id, Bytes.copyOf(MetadataCodec.encode(command)));
-        accept(log.propose(entry, timeoutNanos, environment.nanos()));
+        applyEffects(log.propose(entry, timeoutNanos, environment.nanos()));
     }
 
     /** The peer can be asked. It may know who leads, which a node that starts does not. */
-    public void connected(NodeId peer) {
+    public void onConnected(NodeId peer) {
         if (view.leader() == null) {
             catchUp(peer);
         }
@@ -217,8 +223,8 @@ public final class MetadataLog {
 
     /** The peer is said to know more than this node: asks it, unless an answer is awaited. */
     public void catchUp(NodeId peer) {
-        if (hasRoom()) {
-            accept(log.catchUp(peer, environment.nanos()));
+        if (hasCapacity()) {
+            applyEffects(log.catchUp(peer, environment.nanos()));
         }
     }
 
@@ -232,12 +238,12 @@ public final class MetadataLog {
 
     /** What is agreed on, as far as this node's disk has it, or null if that is nothing. */
     public @Nullable ClusterMetadata state() {
-        return published;
+        return publishedMetadata;
     }
 
     /** The first slot that this node has not learned. */
-    LogSlot next() {
-        return log.next();
+    LogSlot nextSlot() {
+        return log.nextSlot();
     }
 
     /** Whose votes count in that slot. */
@@ -245,30 +251,31 @@ public final class MetadataLog {
         return log.voters();
     }
 
-    /** A member's incarnation, or {@link Voters#UNKNOWN}. */
+    /** A member's incarnation, or {@link Voters#UNKNOWN_INCARNATION}. */
     long incarnationOf(NodeId member) {
         return log.incarnationOf(member);
     }
 
     /** If this node leads, it will soon hear so of a time from now on. */
-    void confirm() {
-        if (hasRoom()) {
-            accept(log.confirm(environment.nanos()));
+    void confirmLeadership() {
+        if (hasCapacity()) {
+            applyEffects(log.confirmLeadership(environment.nanos()));
         }
     }
 
     /** Has other voters agreed on; whoever wants to know looks at those who vote then. */
-    void proposeVoters(Voters after, long timeoutNanos) {
-        if (hasRoom()) {
-            Entry entry = new Entry.ChangeVoters(log.nextId(), log.voters(), after);
-            accept(log.propose(entry, timeoutNanos, environment.nanos()));
+    void proposeVoters(Voters newVoters, long timeoutNanos) {
+        if (hasCapacity()) {
+            Entry entry = new Entry.ChangeVoters(log.newProposalId(), log.voters(), newVoters);
+            applyEffects(log.propose(entry, timeoutNanos, environment.nanos()));
         }
     }
 
     /** See {@link ClusterChanges#allSupport}. From any thread. */
-    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
-        ClusterMetadata state = published;
-        return (state != null && state.supports(version)) || listener.allSupport(version, dead);
+    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+        ClusterMetadata state = publishedMetadata;
+        return (state != null && state.supports(version))
+                || listener.allSupport(version, deadMembers);
     }
 
     /** Who agrees. From any thread. */
@@ -276,90 +283,95 @@ public final class MetadataLog {
         return view;
     }
 
-    private void accept(Effects effects) {
-        ticker.stir();
+    private void applyEffects(Effects effects) {
+        ticker.wakeIfBusy();
         if (effects.isEmpty()) {
             return;
         }
-        for (LogState.Write write : effects.persist()) {
-            disk = disk.with(write);
-            isUnsaved = true;
+        for (LogState.Write write : effects.writes()) {
+            logState = logState.with(write);
+            hasUnsavedChanges = true;
         }
-        ClusterMetadata state = agreed.state();
-        onceDurable(() -> carryOut(effects.then(), state));
+        ClusterMetadata state = stateMachine.state();
+        onceDurable(() -> executeAfterPersist(effects.afterPersist(), state));
     }
 
     /** Runs the task once all that this node was to store until now is durable. */
     public void onceDurable(Runnable task) {
-        waiting.add(task);
-        if (!isSettling) {
-            isSettling = true;
-            settle();
+        awaitingDisk.add(task);
+        if (!isSaving) {
+            isSaving = true;
+            saveAndRunTasks();
         }
     }
 
     /** Saves what is to be saved, then carries out what waited for that, until nothing waits. */
-    private void settle() {
-        while (!waiting.isEmpty()) {
-            List<Runnable> due = List.copyOf(waiting);
-            waiting.clear();
-            if (isUnsaved) {
-                isUnsaved = false;
+    private void saveAndRunTasks() {
+        while (!awaitingDisk.isEmpty()) {
+            List<Runnable> batch = List.copyOf(awaitingDisk);
+            awaitingDisk.clear();
+            if (hasUnsavedChanges) {
+                hasUnsavedChanges = false;
                 store.save(
-                        keeping.encode(disk),
+                        protocol.encode(logState),
                         () -> {
-                            due.forEach(Runnable::run);
-                            settle();
+                            batch.forEach(Runnable::run);
+                            saveAndRunTasks();
                         });
                 return;
             }
-            due.forEach(Runnable::run);
+            batch.forEach(Runnable::run);
         }
-        isSettling = false;
+        isSaving = false;
     }
 
     /**
      * @param state what was agreed on then
      */
-    private void carryOut(Effects.Then then, @Nullable ClusterMetadata state) {
+    private void executeAfterPersist(
+            Effects.AfterPersist effects, @Nullable ClusterMetadata state) {
         publish(state);
         Epoch epoch = epoch();
-        for (Effects.Send send : then.sends()) {
+        for (Effects.Send send : effects.sends()) {
             environment.send(send.to(), new ConsensusMessage(epoch, send.message()));
         }
-        then.events().forEach(listener::happened);
-        then.notices().forEach(this::hear);
+        effects.events().forEach(listener::recordEvent);
+        effects.notifications().forEach(this::onNotification);
     }
 
     private Epoch epoch() {
-        ClusterMetadata state = published;
+        ClusterMetadata state = publishedMetadata;
         return state == null ? Epoch.FIRST : state.membership().epoch();
     }
 
     private void publish(@Nullable ClusterMetadata state) {
-        if (state != null && !state.equals(published)) {
-            published = state;
-            followers.forEach(follower -> follower.accept(state));
-            listener.agreed(state);
+        if (state != null && !state.equals(publishedMetadata)) {
+            publishedMetadata = state;
+            metadataListeners.forEach(metadataListener -> metadataListener.accept(state));
+            listener.onMetadataChanged(state);
         }
     }
 
-    private void hear(LogNotification notice) {
-        switch (notice) {
-            case ProposalOutcome.Decided decided -> answer(decided.id(), decision(decided));
+    private void onNotification(LogNotification notification) {
+        switch (notification) {
+            case ProposalOutcome.Decided decided ->
+                    completeProposal(decided.id(), resultOf(decided));
             case ProposalOutcome.Ineffective ineffective ->
-                    answer(
+                    completeProposal(
                             ineffective.id(),
-                            new ProposalResult.NotAgreed("it arrived too late to take effect"));
-            case ProposalOutcome.Refused rejection ->
-                    answer(rejection.id(), new ProposalResult.NotAgreed(reason(rejection.cause())));
+                            new ProposalResult.NotCommitted("it arrived too late to take effect"));
+            case ProposalOutcome.Rejected rejection ->
+                    completeProposal(
+                            rejection.id(),
+                            new ProposalResult.NotCommitted(reason(rejection.cause())));
             case ProposalOutcome.Unknown unknown ->
-                    answer(unknown.id(), new ProposalResult.Unknown());
-            case LogNotification.LeadershipConfirmed leads -> {
-                confirmedNanos = leads.sinceNanos();
-                confirmed.forEach(listens -> listens.accept(leads));
+                    completeProposal(unknown.id(), new ProposalResult.Unknown());
+            case LogNotification.LeadershipConfirmed confirmation -> {
+                confirmedNanos = confirmation.sinceNanos();
+                leadershipListeners.forEach(
+                        leadershipListener -> leadershipListener.accept(confirmation));
             }
-            case LogNotification.Learned _, LogNotification.Installed _ -> {}
+            case LogNotification.Learned _, LogNotification.SnapshotInstalled _ -> {}
         }
     }
 
@@ -371,22 +383,22 @@ public final class MetadataLog {
     }
 
     /** Who learned of the slot by a snapshot does not know what became of the command there. */
-    private ProposalResult decision(ProposalOutcome.Decided decided) {
-        ClusterMetadata state = published;
-        RingChangeResult.Rejected rejected = agreed.rejection(decided.slot());
-        if (state == null || !agreed.hasApplied(decided.slot())) {
+    private ProposalResult resultOf(ProposalOutcome.Decided decided) {
+        ClusterMetadata state = publishedMetadata;
+        RingChangeResult.Rejected rejected = stateMachine.rejection(decided.slot());
+        if (state == null || !stateMachine.hasApplied(decided.slot())) {
             return new ProposalResult.Unknown();
         }
         return rejected != null
                 ? new ProposalResult.Rejected(rejected)
-                : new ProposalResult.Agreed(state);
+                : new ProposalResult.Committed(state);
     }
 
-    private void answer(ProposalId id, ProposalResult decision) {
-        Asked waits = asked.remove(id);
-        if (waits != null) {
-            waits.deadline().cancel();
-            waits.listener().accept(decision);
+    private void completeProposal(ProposalId id, ProposalResult result) {
+        PendingProposal proposal = pendingProposals.remove(id);
+        if (proposal != null) {
+            proposal.deadline().cancel();
+            proposal.listener().accept(result);
         }
     }
 }

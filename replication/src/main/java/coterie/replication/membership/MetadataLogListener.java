@@ -12,25 +12,25 @@ import java.util.List;
 public interface MetadataLogListener {
 
     /** This holds from now on; this node's disk has it. */
-    void agreed(ClusterMetadata state);
+    void onMetadataChanged(ClusterMetadata state);
 
     /** Something rare happened, to be counted: one of {@link PaxosLog#EVENTS}. */
-    void happened(Enum<?> event);
+    void recordEvent(Enum<?> event);
 
     /**
      * A command that was chosen, or a state that a peer sent, makes no sense to this program: it
      * was passed over.
      *
-     * @param why for an operator
+     * @param reason for an operator
      */
-    void notUnderstood(String why);
+    void onUndecodable(String reason);
 
     /**
      * Whether every member supports the version, and none holds its upgrade. From any thread.
      *
-     * @param dead members that need not support it if they are disconnected
+     * @param deadMembers members that need not support it if they are disconnected
      */
-    default boolean allSupport(ClusterVersion version, List<NodeId> dead) {
+    default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         return true;
     }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public record MetadataLogView(@Nullable NodeId leader, List<NodeId> voters) {
 
     /** Nobody is known to agree on anything. */
-    public static final MetadataLogView NOBODY = new MetadataLogView(null, List.of());
+    public static final MetadataLogView EMPTY = new MetadataLogView(null, List.of());
 
     public MetadataLogView {
         voters = List.copyOf(voters);

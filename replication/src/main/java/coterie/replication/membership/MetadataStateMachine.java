@@ -23,16 +23,16 @@ final class MetadataStateMachine implements StateMachine {
     /** Of so many slots it is remembered what became of their commands. */
     static final int REMEMBERED_SLOTS = ProposalId.WINDOW_SLOTS;
 
-    private final Consumer<String> notUnderstood;
-    private final TreeMap<LogSlot, RingChangeResult.Rejected> rejected = new TreeMap<>();
-    private @Nullable LogSlot appliedFrom;
+    private final Consumer<String> onUndecodable;
+    private final TreeMap<LogSlot, RingChangeResult.Rejected> rejections = new TreeMap<>();
+    private @Nullable LogSlot firstAppliedSlot;
     private @Nullable ClusterMetadata state;
 
     /**
-     * @param notUnderstood told of commands that are passed over
+     * @param onUndecodable told of commands that are passed over
      */
-    MetadataStateMachine(Consumer<String> notUnderstood) {
-        this.notUnderstood = notUnderstood;
+    MetadataStateMachine(Consumer<String> onUndecodable) {
+        this.onUndecodable = onUndecodable;
     }
 
     /** What is agreed on, or null as long as this node has heard of no log. */
@@ -42,12 +42,12 @@ final class MetadataStateMachine implements StateMachine {
 
     /** Whether it is known what became of the command in the slot: it was applied here. */
     boolean hasApplied(LogSlot slot) {
-        return appliedFrom != null && !slot.isBefore(appliedFrom);
+        return firstAppliedSlot != null && !slot.isBefore(firstAppliedSlot);
     }
 
     /** Why the command in the slot has changed nothing, or null if it was granted. */
     RingChangeResult.@Nullable Rejected rejection(LogSlot slot) {
-        return rejected.get(slot);
+        return rejections.get(slot);
     }
 
     /**
@@ -56,28 +56,29 @@ final class MetadataStateMachine implements StateMachine {
      */
     @Override
     public void apply(LogSlot slot, Bytes command) {
-        if (appliedFrom == null) {
-            appliedFrom = slot;
+        if (firstAppliedSlot == null) {
+            firstAppliedSlot = slot;
         }
-        Command read;
+        Command decoded;
         try {
-            read = MetadataCodec.decodeCommand(command.toArray());
+            decoded = MetadataCodec.decodeCommand(command.toArray());
         } catch (MalformedException e) {
-            notUnderstood.accept("the command in slot " + slot + ": " + e.getMessage());
+            onUndecodable.accept("the command in slot " + slot + ": " + e.getMessage());
             return;
         }
-        CommandResult applied = known().apply(read);
-        state = applied.state();
-        RingChangeResult.Rejected verdict = applied.rejected();
-        if (verdict != null) {
-            rejected.put(slot, verdict);
+        CommandResult result = requireState().apply(decoded);
+        state = result.state();
+        RingChangeResult.Rejected rejection = result.rejection();
+        if (rejection != null) {
+            rejections.put(slot, rejection);
         }
-        while (!rejected.isEmpty() && rejected.firstKey().plus(REMEMBERED_SLOTS).isBefore(slot)) {
-            rejected.pollFirstEntry();
+        while (!rejections.isEmpty()
+                && rejections.firstKey().plus(REMEMBERED_SLOTS).isBefore(slot)) {
+            rejections.pollFirstEntry();
         }
     }
 
-    private ClusterMetadata known() {
+    private ClusterMetadata requireState() {
         if (state == null) {
             throw new IllegalStateException("a log without a state at its beginning");
         }
@@ -86,7 +87,7 @@ final class MetadataStateMachine implements StateMachine {
 
     @Override
     public Bytes snapshot() {
-        return Bytes.copyOf(MetadataCodec.encode(known()));
+        return Bytes.copyOf(MetadataCodec.encode(requireState()));
     }
 
     /** The state was looked at when it came from a peer or from the disk. */
@@ -97,8 +98,8 @@ final class MetadataStateMachine implements StateMachine {
         } catch (MalformedException e) {
             throw new IllegalStateException("a snapshot that makes no sense was let in", e);
         }
-        appliedFrom = null;
-        rejected.clear();
+        firstAppliedSlot = null;
+        rejections.clear();
     }
 
     /** Those who come or go among them. */

@@ -18,24 +18,24 @@ import org.jspecify.annotations.Nullable;
 final class PendingReplicaCounts {
 
     private @Nullable Epoch epoch;
-    private SortedMap<NodeId, Integer> copies = Collections.emptySortedMap();
+    private SortedMap<NodeId, Integer> counts = Collections.emptySortedMap();
 
     /** Those who have any; nobody but in the first step of a change that goes on. */
-    SortedMap<NodeId, Integer> at(Membership membership) {
+    SortedMap<NodeId, Integer> countsFor(Membership membership) {
         if (!membership.epoch().equals(epoch)) {
             epoch = membership.epoch();
-            copies = Collections.unmodifiableSortedMap(reckon(membership));
+            counts = Collections.unmodifiableSortedMap(compute(membership));
         }
-        return copies;
+        return counts;
     }
 
-    private static SortedMap<NodeId, Integer> reckon(Membership membership) {
-        SortedMap<NodeId, Integer> copies = new TreeMap<>();
-        PendingRingChange change = membership.undertaking();
+    private static SortedMap<NodeId, Integer> compute(Membership membership) {
+        SortedMap<NodeId, Integer> counts = new TreeMap<>();
+        PendingRingChange change = membership.pendingChange();
         if (change != null && change.step() == Step.BEGIN && !change.isCancelled()) {
-            IncomingReplica.between(membership.ring(), change.next())
-                    .forEach(arrival -> copies.merge(arrival.node(), 1, Integer::sum));
+            IncomingReplica.between(membership.ring(), change.targetRing())
+                    .forEach(replica -> counts.merge(replica.node(), 1, Integer::sum));
         }
-        return copies;
+        return counts;
     }
 }

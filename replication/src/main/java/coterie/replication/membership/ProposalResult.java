@@ -11,17 +11,17 @@ public sealed interface ProposalResult {
      *
      * @param state the current metadata, which includes the command and possibly later ones
      */
-    record Agreed(ClusterMetadata state) implements ProposalResult {}
+    record Committed(ClusterMetadata state) implements ProposalResult {}
 
     /** The command was committed, but changed nothing. */
-    record Rejected(RingChangeResult.Rejected verdict) implements ProposalResult {}
+    record Rejected(RingChangeResult.Rejected rejection) implements ProposalResult {}
 
     /**
      * The command has no effect, now or later.
      *
-     * @param why the reason, for the caller
+     * @param reason the reason, for the caller
      */
-    record NotAgreed(String why) implements ProposalResult {}
+    record NotCommitted(String reason) implements ProposalResult {}
 
     /** The proposal timed out, and may still take effect. */
     record Unknown() implements ProposalResult {}

@@ -13,23 +13,23 @@ import coterie.replication.transport.message.RingReport;
  */
 final class ReportedClock {
 
-    static final long DISTRUST_NANOS = 3_600_000_000_000L;
+    static final long STEP_ADOPTION_DELAY_NANOS = 3_600_000_000_000L;
 
     /** A reading that took longer was interrupted by a pause, which would look like a step. */
     private static final long MAX_READING_NANOS = 100_000_000L;
 
     private final Environment environment;
-    private final ClusterClock cluster;
-    private Reading wall;
-    private Reading steady;
+    private final ClusterClock clusterClock;
+    private Reading wallReading;
+    private Reading steadyReading;
     private long steppedAtNanos;
 
-    ReportedClock(Environment environment, ClusterClock cluster) {
+    ReportedClock(Environment environment, ClusterClock clusterClock) {
         this.environment = environment;
-        this.cluster = cluster;
-        this.wall = new Reading(environment.wallMillis(), environment.nanos());
-        this.steady = wall;
-        this.steppedAtNanos = wall.atNanos();
+        this.clusterClock = clusterClock;
+        this.wallReading = new Reading(environment.wallMillis(), environment.nanos());
+        this.steadyReading = wallReading;
+        this.steppedAtNanos = wallReading.atNanos();
     }
 
     /** Reads the wall clock. Frequent calls keep drift from adding up to a step. */
@@ -39,40 +39,40 @@ final class ReportedClock {
         if (now.atNanos() - beforeNanos > MAX_READING_NANOS) {
             return;
         }
-        if (!now.isNear(wall)) {
+        if (!now.isNear(wallReading)) {
             steppedAtNanos = now.atNanos();
         }
-        wall = now;
+        wallReading = now;
         // Without cluster time, there is no reason to prefer the time before the step.
-        if (now.isNear(steady)
-                || cluster.steady() == null
-                || now.isNear(cluster.steady())
-                || now.atNanos() - steppedAtNanos >= DISTRUST_NANOS) {
-            steady = now;
+        if (now.isNear(steadyReading)
+                || clusterClock.steadyTime() == null
+                || now.isNear(clusterClock.steadyTime())
+                || now.atNanos() - steppedAtNanos >= STEP_ADOPTION_DELAY_NANOS) {
+            steadyReading = now;
         }
-        cluster.followWallClock();
+        clusterClock.updateTrustedWallClock();
     }
 
     /** Takes the times of a grant, which rest on reports of at most this age. */
-    void granted(LeaseGrant grant, long maxAgeNanos) {
-        cluster.granted(grant.clusterMillis(), grant.majorityMillis());
+    void onGrant(LeaseGrant grant, long maxAgeNanos) {
+        clusterClock.onTimeGranted(grant.clusterMillis(), grant.rawClusterMillis());
         update();
         if (environment.nanos() - steppedAtNanos > maxAgeNanos) {
-            cluster.dismissStep(wall);
+            clusterClock.acceptLocalStep(wallReading);
         }
     }
 
     /** Whether the next report should not wait for the renewal of the lease. */
-    boolean isUrgent() {
-        return cluster.isWanted() || cluster.hasUnexplainedStep();
+    boolean needsEarlyReport() {
+        return clusterClock.isGrantNeeded() || clusterClock.hasUnexplainedStep();
     }
 
     RingReport addTo(RingReport report) {
         long nowNanos = environment.nanos();
         return new RingReport(
-                report.number(),
+                report.reportNumber(),
                 report.transfers(),
-                steady.millisAt(nowNanos),
-                wall.millisAt(nowNanos));
+                steadyReading.millisAt(nowNanos),
+                wallReading.millisAt(nowNanos));
     }
 }

@@ -20,26 +20,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class RingChangeDriver {
 
-    private final PendingReplicaCounts toMake;
+    private final PendingReplicaCounts pendingReplicas;
 
-    RingChangeDriver(PendingReplicaCounts toMake) {
-        this.toMake = toMake;
+    RingChangeDriver(PendingReplicaCounts pendingReplicas) {
+        this.pendingReplicas = pendingReplicas;
     }
 
     /**
      * What is to be proposed now, or null.
      *
-     * @param hasPassed whether everybody has come to the membership's epoch, or can do no harm
+     * @param isEpochAdopted whether everybody has come to the membership's epoch, or can do no harm
      * @param transfers how far the members are, as each has told last
      */
-    @Nullable Command next(
-            Membership membership, boolean hasPassed, SortedMap<NodeId, TransferStatus> transfers) {
-        PendingRingChange change = membership.undertaking();
+    @Nullable Command nextCommand(
+            Membership membership,
+            boolean isEpochAdopted,
+            SortedMap<NodeId, TransferStatus> transfers) {
+        PendingRingChange change = membership.pendingChange();
         if (change == null) {
-            return dropped(membership, transfers);
+            return completedDropCommand(membership, transfers);
         }
         boolean isDue =
-                hasPassed
+                isEpochAdopted
                         && (change.isCancelled()
                                 || switch (change.step()) {
                                     case BEGIN -> hasFetched(membership, transfers);
@@ -49,11 +51,11 @@ final class RingChangeDriver {
     }
 
     private boolean hasFetched(Membership membership, SortedMap<NodeId, TransferStatus> transfers) {
-        for (NodeId member : toMake.at(membership).keySet()) {
-            TransferStatus told = transfers.get(member);
-            if (told == null
-                    || !told.epoch().equals(membership.epoch())
-                    || told.fetchesLeft() > 0) {
+        for (NodeId member : pendingReplicas.countsFor(membership).keySet()) {
+            TransferStatus status = transfers.get(member);
+            if (status == null
+                    || !status.epoch().equals(membership.epoch())
+                    || status.fetchesLeft() > 0) {
                 return false;
             }
         }
@@ -64,22 +66,22 @@ final class RingChangeDriver {
             Membership membership,
             PendingRingChange change,
             SortedMap<NodeId, TransferStatus> transfers) {
-        return change.change().givesUpDeparting()
-                || change.change().departing().stream()
+        return change.change().treatsDepartingAsDead()
+                || change.change().departingMembers().stream()
                         .map(member -> transfers.get(member))
-                        .allMatch(told ->
-                                told != null
-                                        && told.epoch().equals(membership.epoch())
-                                        && told.handoversLeft() == 0);
+                        .allMatch(status ->
+                                status != null
+                                        && status.epoch().equals(membership.epoch())
+                                        && status.handoversLeft() == 0);
     }
 
-    private static @Nullable Command dropped(
+    private static @Nullable Command completedDropCommand(
             Membership membership, SortedMap<NodeId, TransferStatus> transfers) {
-        for (Map.Entry<NodeId, Epoch> entry : membership.dropping().entrySet()) {
-            TransferStatus told = transfers.get(entry.getKey());
-            if (told != null
-                    && told.epoch().compareTo(entry.getValue()) >= 0
-                    && told.dropsLeft() == 0) {
+        for (Map.Entry<NodeId, Epoch> entry : membership.pendingDrops().entrySet()) {
+            TransferStatus status = transfers.get(entry.getKey());
+            if (status != null
+                    && status.epoch().compareTo(entry.getValue()) >= 0
+                    && status.dropsLeft() == 0) {
                 return new Command.Dropped(entry.getKey(), entry.getValue());
             }
         }

@@ -37,36 +37,36 @@ import org.jspecify.annotations.Nullable;
 public final class RingController {
 
     /** How often it is looked whether something is to be done. */
-    private static final long TICK_NANOS = LeaseRenewal.MIN_PAUSE_NANOS;
+    private static final long TICK_NANOS = LeaseRenewal.MIN_REPORT_INTERVAL_NANOS;
 
     /** At rest it is looked so often in a lease's term, which is enough to renew it in time. */
-    private static final int RESTING_TICKS_PER_TERM = 20;
+    private static final int IDLE_TICKS_PER_TERM = 20;
 
     /** How long the leader tries to get a step agreed on, before it looks again what is due. */
-    private static final long PROPOSAL_NANOS = 5_000_000_000L;
+    private static final long PROPOSAL_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final NodeId self;
     private final MetadataLog metadataLog;
     private final RingPort port;
     private final Environment environment;
     private final int maxVoters;
-    private final LeaseTerm term;
+    private final LeaseTerm leaseTerm;
     private final Lease lease;
     private final LeaseRenewal renewal;
-    private final LeaseGrantor giver;
+    private final LeaseGrantor grantor;
     private final RingChangeDriver driver;
-    private final ReportedClock wallClock;
-    private final long restingNanos;
+    private final ReportedClock reportedClock;
+    private final long idleTickNanos;
     private final Ticker ticker;
     private final Map<NodeId, Long> unreachableSince = new TreeMap<>();
-    private final Map<NodeId, Long> reportedNanos = new TreeMap<>();
-    private final VoterSelector.Outlook outlook = new MembersInReach();
+    private final Map<NodeId, Long> lastReportNanos = new TreeMap<>();
+    private final VoterSelector.MemberHealth memberHealth = new ObservedHealth();
     private boolean isProposing;
     private long votersProposedNanos;
     private @Nullable Epoch epoch;
     private long epochSinceNanos;
     private volatile @Nullable TransferStatus progress;
-    private volatile SortedMap<NodeId, Long> silentNanos = Collections.emptySortedMap();
+    private volatile SortedMap<NodeId, Long> unreachableNanos = Collections.emptySortedMap();
     private volatile boolean isBootstrapping;
 
     /** Before the agreement's start. */
@@ -77,32 +77,32 @@ public final class RingController {
             Environment environment,
             RingSettings settings) {
         long nowNanos = environment.nanos();
-        this.term = new LeaseTerm(settings.leaseNanos());
+        this.leaseTerm = new LeaseTerm(settings.leaseNanos());
         this.self = self;
         this.metadataLog = metadataLog;
         this.port = port;
         this.environment = environment;
         this.maxVoters = settings.voters();
-        this.lease = new Lease(term, nowNanos);
-        this.renewal = new LeaseRenewal(term, lease, environment.random());
-        PendingReplicaCounts toMake = new PendingReplicaCounts();
-        this.giver = new LeaseGrantor(term, nowNanos, toMake);
-        this.driver = new RingChangeDriver(toMake);
-        this.wallClock = new ReportedClock(environment, port.clock());
-        this.restingNanos =
-                Math.clamp(term.nanos() / RESTING_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
-        this.ticker = new Ticker(environment, TICK_NANOS, restingNanos, this::isAtRest, this::tick);
-        this.votersProposedNanos = nowNanos - PROPOSAL_NANOS;
+        this.lease = new Lease(leaseTerm, nowNanos);
+        this.renewal = new LeaseRenewal(leaseTerm, lease, environment.random());
+        PendingReplicaCounts pendingReplicas = new PendingReplicaCounts();
+        this.grantor = new LeaseGrantor(leaseTerm, nowNanos, pendingReplicas);
+        this.driver = new RingChangeDriver(pendingReplicas);
+        this.reportedClock = new ReportedClock(environment, port.clock());
+        this.idleTickNanos =
+                Math.clamp(leaseTerm.nanos() / IDLE_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
+        this.ticker = new Ticker(environment, TICK_NANOS, idleTickNanos, this::isIdle, this::tick);
+        this.votersProposedNanos = nowNanos - PROPOSAL_TIMEOUT_NANOS;
         this.epochSinceNanos = nowNanos;
-        ClusterMetadata known = metadataLog.state();
-        term.adopt(known);
-        this.epoch = known == null ? null : known.membership().epoch();
+        ClusterMetadata metadata = metadataLog.state();
+        leaseTerm.adopt(metadata);
+        this.epoch = metadata == null ? null : metadata.membership().epoch();
         this.isBootstrapping =
-                known != null
-                        && known.membership().states().containsKey(self)
-                        && !LogSlot.FIRST.isBefore(metadataLog.next());
-        metadataLog.follow(this::agreed);
-        metadataLog.whenConfirmed(this::confirmed);
+                metadata != null
+                        && metadata.membership().states().containsKey(self)
+                        && !LogSlot.FIRST.isBefore(metadataLog.nextSlot());
+        metadataLog.addMetadataListener(this::onMetadataChanged);
+        metadataLog.addLeadershipListener(this::onLeadershipConfirmed);
     }
 
     /** Begins. */
@@ -111,9 +111,9 @@ public final class RingController {
     }
 
     /** A member has been lost, or is back. */
-    public void reachChanged() {
-        watch();
-        ticker.stir();
+    public void onReachabilityChanged() {
+        updateReachability();
+        ticker.wakeIfBusy();
     }
 
     /**
@@ -141,7 +141,7 @@ public final class RingController {
      * How far all members are together with the change in progress, as the leader told last; or
      * null if it has not. From any thread.
      */
-    public @Nullable TransferStatus progress() {
+    public @Nullable TransferStatus ringChangeProgress() {
         return progress;
     }
 
@@ -149,44 +149,44 @@ public final class RingController {
      * For how long this node has not reached the member, give or take {@value #TICK_NANOS} ns; 0 if
      * it does. From any thread.
      */
-    public long silentNanos(NodeId member) {
-        return silentNanos.getOrDefault(member, 0L);
+    public long unreachableNanos(NodeId member) {
+        return unreachableNanos.getOrDefault(member, 0L);
     }
 
-    private void agreed(ClusterMetadata state) {
-        if (term.adopt(state)) {
-            renewal.termChanged();
+    private void onMetadataChanged(ClusterMetadata state) {
+        if (leaseTerm.adopt(state)) {
+            renewal.onTermChanged();
         }
         if (!state.membership().epoch().equals(epoch)) {
             epoch = state.membership().epoch();
             epochSinceNanos = environment.nanos();
             isBootstrapping = false;
         }
-        ticker.stir();
+        ticker.wakeIfBusy();
     }
 
     private void tick() {
-        watch();
-        report();
+        updateReachability();
+        reportIfDue();
     }
 
-    private boolean isAtRest() {
+    private boolean isIdle() {
         ClusterMetadata state = metadataLog.state();
         return state != null
                 // The cluster's lease may be much shorter than the one that the ticker was made
                 // for.
-                && term.nanos() >= restingNanos * RESTING_TICKS_PER_TERM / 4
-                && !isBusy(state.membership())
+                && leaseTerm.nanos() >= idleTickNanos * IDLE_TICKS_PER_TERM / 4
+                && !hasPendingRingWork(state.membership())
                 && unreachableSince.isEmpty()
-                && !(state.supports(ClusterVersion.V0_3) && wallClock.isUrgent())
+                && !(state.supports(ClusterVersion.V0_3) && reportedClock.needsEarlyReport())
                 && lease.isValid(environment.nanos());
     }
 
-    private boolean isBusy(Membership membership) {
-        return membership.undertaking() != null || membership.dropping().containsKey(self);
+    private boolean hasPendingRingWork(Membership membership) {
+        return membership.pendingChange() != null || membership.pendingDrops().containsKey(self);
     }
 
-    private void watch() {
+    private void updateReachability() {
         ClusterMetadata state = metadataLog.state();
         if (state != null) {
             Set<NodeId> members = state.membership().states().keySet();
@@ -199,83 +199,90 @@ public final class RingController {
                 }
             }
             long nowNanos = environment.nanos();
-            reportedNanos.keySet().removeAll(unreachableSince.keySet());
-            reportedNanos
+            lastReportNanos.keySet().removeAll(unreachableSince.keySet());
+            lastReportNanos
                     .values()
-                    .removeIf(reported -> nowNanos - reported > 2 * term.renewalNanos());
-            SortedMap<NodeId, Long> silent = new TreeMap<>();
-            unreachableSince.forEach((member, since) -> silent.put(member, nowNanos - since));
-            silentNanos = silent;
+                    .removeIf(reported -> nowNanos - reported > 2 * leaseTerm.renewalNanos());
+            SortedMap<NodeId, Long> durations = new TreeMap<>();
+            unreachableSince.forEach((member, since) -> durations.put(member, nowNanos - since));
+            unreachableNanos = durations;
         }
     }
 
     /** Tells the leader how far this node is, if it is time. */
-    private void report() {
+    private void reportIfDue() {
         ClusterMetadata state = metadataLog.state();
         NodeId leader = metadataLog.view().leader();
         TransferStatus transfers = port.transfers();
-        wallClock.update();
+        reportedClock.update();
         if (state == null || leader == null || transfers == null) {
             return;
         }
-        if (state.supports(ClusterVersion.V0_3) && wallClock.isUrgent()) {
-            renewal.hurry(environment.nanos());
+        if (state.supports(ClusterVersion.V0_3) && reportedClock.needsEarlyReport()) {
+            renewal.requestEarlyReport(environment.nanos());
         }
         RingReport report =
-                renewal.due(leader, transfers, isBusy(state.membership()), environment.nanos());
+                renewal.reportIfDue(
+                        leader,
+                        transfers,
+                        hasPendingRingWork(state.membership()),
+                        environment.nanos());
         if (report != null) {
             if (!metadataLog.voters().contains(self)) {
                 // The request tells the incarnation under which this node could be given a seat.
                 metadataLog.catchUp(leader);
             }
             environment.send(
-                    leader, state.supports(ClusterVersion.V0_3) ? wallClock.addTo(report) : report);
+                    leader,
+                    state.supports(ClusterVersion.V0_3) ? reportedClock.addTo(report) : report);
         }
     }
 
     /** A member, or this node itself, takes this node for the leader. */
-    public void received(NodeId from, RingReport report) {
+    public void onMessage(NodeId from, RingReport report) {
         ClusterMetadata state = metadataLog.state();
         if (state != null && state.membership().states().containsKey(from)) {
-            giver.heard(from, report, environment.nanos());
-            reportedNanos.put(from, environment.nanos());
-            metadataLog.confirm();
+            grantor.onReport(from, report, environment.nanos());
+            lastReportNanos.put(from, environment.nanos());
+            metadataLog.confirmLeadership();
         }
     }
 
     /** The leader has answered. */
-    public void received(NodeId from, LeaseGrant grant) {
-        boolean isPrompt = renewal.isPrompt(grant, environment.nanos());
-        if (renewal.answered(grant)) {
-            if (isPrompt || port.clock().millis() == Value.NO_TIME) {
-                wallClock.granted(grant, term.nanos());
+    public void onMessage(NodeId from, LeaseGrant grant) {
+        boolean isTimely = renewal.isTimely(grant, environment.nanos());
+        if (renewal.acceptReply(grant)) {
+            if (isTimely || port.clock().millis() == Value.NO_TIME) {
+                reportedClock.onGrant(grant, leaseTerm.nanos());
             }
-            isBootstrapping &= !grant.given();
+            isBootstrapping &= !grant.isGranted();
             progress = grant.transfers();
-            if (metadataLog.next().isBefore(grant.next())) {
+            if (metadataLog.nextSlot().isBefore(grant.nextSlot())) {
                 metadataLog.catchUp(from);
             }
-            port.mayFetch(grant.allHaveCome());
-            report();
+            port.allowFetching(grant.epochReachedByAll());
+            reportIfDue();
         }
     }
 
-    private void confirmed(LogNotification.LeadershipConfirmed notice) {
+    private void onLeadershipConfirmed(LogNotification.LeadershipConfirmed confirmation) {
         ClusterMetadata state = metadataLog.state();
         if (state == null) {
             return;
         }
         Membership membership = state.membership();
-        giver.confirmed(notice, membership, epochSinceNanos, environment.nanos())
-                .forEach(answer -> environment.send(answer.to(), answer.grant()));
-        boolean hasPassed = giver.mayPass(membership, notice.sinceNanos(), epochSinceNanos);
-        Command command = driver.next(membership, hasPassed, giver.transfers());
+        grantor.onLeadershipConfirmed(
+                        confirmation, membership, epochSinceNanos, environment.nanos())
+                .forEach(reply -> environment.send(reply.to(), reply.grant()));
+        boolean isEpochAdopted =
+                grantor.canAdvanceRing(membership, confirmation.sinceNanos(), epochSinceNanos);
+        Command command = driver.nextCommand(membership, isEpochAdopted, grantor.transfers());
         boolean isDue =
                 command != null
-                        && !wouldLoseSeat(command, membership)
+                        && !wouldRemoveVoter(command, membership)
                         && (!(command instanceof Command.Advance)
-                                || StrongReplicaReadiness.areLearned(state, giver.transfers()));
-        Command setLease = term.due(state, hasPassed);
+                                || StrongReplicaReadiness.isReady(state, grantor.transfers()));
+        Command setLease = leaseTerm.commandIfDue(state, isEpochAdopted);
         if (command != null && isDue) {
             propose(command);
         } else if (setLease != null && metadataLog.allSupport(ClusterVersion.V0_3, List.of())) {
@@ -283,27 +290,28 @@ public final class RingController {
         } else if (isUpgradeDue(state)) {
             propose(new Command.Upgrade(ClusterVersion.LATEST, membership.epoch()));
         }
-        seeToVoters(membership);
+        updateVoters(membership);
     }
 
     private boolean isUpgradeDue(ClusterMetadata state) {
         return !state.supports(ClusterVersion.LATEST)
-                && state.membership().undertaking() == null
+                && state.membership().pendingChange() == null
                 && metadataLog.allSupport(ClusterVersion.LATEST, List.of());
     }
 
     private void propose(Command command) {
         if (!isProposing) {
             isProposing = true;
-            metadataLog.propose(command, PROPOSAL_NANOS, this::proposalEnded);
+            metadataLog.propose(command, PROPOSAL_TIMEOUT_NANOS, this::onProposalResult);
         }
     }
 
-    private void proposalEnded(ProposalResult result) {
+    private void onProposalResult(ProposalResult result) {
         isProposing = false;
         // A new cluster is not ready before its upgrade, which should not wait for the next report.
-        if (result instanceof ProposalResult.Agreed agreed && isUpgradeDue(agreed.state())) {
-            environment.after(0, metadataLog::confirm);
+        if (result instanceof ProposalResult.Committed committed
+                && isUpgradeDue(committed.state())) {
+            environment.schedule(0, metadataLog::confirmLeadership);
         }
     }
 
@@ -311,41 +319,45 @@ public final class RingController {
      * Whether a voter would go with its seat. Two that went so would be a majority of three voters
      * that nobody hears again, so the last step waits until others vote in their places.
      */
-    private boolean wouldLoseSeat(Command command, Membership membership) {
-        PendingRingChange change = membership.undertaking();
+    private boolean wouldRemoveVoter(Command command, Membership membership) {
+        PendingRingChange change = membership.pendingChange();
         if (!(command instanceof Command.Advance) || change == null) {
             return false;
         }
-        NodeId newcomer = membership.newcomer();
+        NodeId joiningNode = membership.joiningNode();
         return switch (change.step()) {
             case BEGIN ->
                     change.isCancelled()
-                            && newcomer != null
-                            && metadataLog.voters().contains(newcomer);
+                            && joiningNode != null
+                            && metadataLog.voters().contains(joiningNode);
             case SWITCH ->
-                    change.change().departing().stream().anyMatch(metadataLog.voters()::contains);
+                    change.change().departingMembers().stream()
+                            .anyMatch(metadataLog.voters()::contains);
         };
     }
 
-    private void seeToVoters(Membership membership) {
+    private void updateVoters(Membership membership) {
         long nowNanos = environment.nanos();
-        if (nowNanos - votersProposedNanos < PROPOSAL_NANOS) {
+        if (nowNanos - votersProposedNanos < PROPOSAL_TIMEOUT_NANOS) {
             return;
         }
-        Voters better = VoterSelector.better(membership, metadataLog.voters(), maxVoters, outlook);
-        if (better != null) {
+        Voters newVoters =
+                VoterSelector.selectIfChanged(
+                        membership, metadataLog.voters(), maxVoters, memberHealth);
+        if (newVoters != null) {
             votersProposedNanos = nowNanos;
-            metadataLog.proposeVoters(better, PROPOSAL_NANOS);
+            metadataLog.proposeVoters(newVoters, PROPOSAL_TIMEOUT_NANOS);
         }
     }
 
     /** What this node knows of the others. */
-    private final class MembersInReach implements VoterSelector.Outlook {
+    private final class ObservedHealth implements VoterSelector.MemberHealth {
 
         @Override
-        public boolean isLost(NodeId member) {
+        public boolean isLongUnreachable(NodeId member) {
             Long since = unreachableSince.get(member);
-            return since != null && environment.nanos() - since > VoterSelector.TIMEOUT_NANOS;
+            return since != null
+                    && environment.nanos() - since > VoterSelector.MAX_UNREACHABLE_NANOS;
         }
 
         @Override
@@ -359,9 +371,9 @@ public final class RingController {
          */
         @Override
         public long incarnationOf(NodeId member) {
-            return reportedNanos.containsKey(member)
+            return lastReportNanos.containsKey(member)
                     ? metadataLog.incarnationOf(member)
-                    : Voters.UNKNOWN;
+                    : Voters.UNKNOWN_INCARNATION;
         }
     }
 }

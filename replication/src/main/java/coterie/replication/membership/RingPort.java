@@ -16,7 +16,7 @@ public interface RingPort {
     @Nullable TransferStatus transfers();
 
     /** Every member has come to the epoch, with which a change of the ring begins. */
-    void mayFetch(Epoch begun);
+    void allowFetching(Epoch epoch);
 
     /** Whether the member is held for alive. */
     boolean isReachable(NodeId member);

@@ -18,17 +18,17 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
 
     /** The jitter keeps initial members that start together from colliding again. */
-    private static final Backoff PAUSE = new Backoff(2_000_000_000L, 2_000_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(2_000_000_000L, 2_000_000_000L);
 
-    public void address(MemberAddress own) {
+    public void proposeAddress(MemberAddress address) {
         propose(
-                new Command.Relocate(self, own),
-                state -> own.equals(state.addresses().getOrDefault(self, own)),
+                new Command.Relocate(self, address),
+                state -> address.equals(state.addresses().getOrDefault(self, address)),
                 _ -> true);
     }
 
     /** Initial members begin in the default zone. Any other zone was set by an operator. */
-    public void zone(String zone) {
+    public void proposeZone(String zone) {
         Predicate<ClusterMetadata> isSet =
                 state -> {
                     Member member = state.membership().member(self);
@@ -39,36 +39,39 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
         propose(
                 new Command.SetMember(self, null, zone),
                 isSet,
-                state -> state.membership().undertaking() == null);
+                state -> state.membership().pendingChange() == null);
     }
 
     /** Another cluster may have the same initial members, so the leader proposes a random id. */
-    public void clusterId(ClusterId random, BooleanSupplier allSupportIt) {
+    public void proposeClusterId(ClusterId randomId, BooleanSupplier allSupportClusterIds) {
         propose(
-                new Command.Identify(random),
+                new Command.Identify(randomId),
                 state -> state.id() != null,
-                _ -> self.equals(metadataLog.view().leader()) && allSupportIt.getAsBoolean());
+                _ ->
+                        self.equals(metadataLog.view().leader())
+                                && allSupportClusterIds.getAsBoolean());
     }
 
     private void propose(
             Command command,
             Predicate<ClusterMetadata> isDone,
-            Predicate<ClusterMetadata> isPossible) {
+            Predicate<ClusterMetadata> canPropose) {
         ClusterMetadata state = Objects.requireNonNull(metadataLog.state());
         if (isDone.test(state)) {
             return;
         }
-        long pause = PAUSE.nanos(0, environment.random());
-        Runnable again = () -> propose(command, isDone, isPossible);
-        if (isPossible.test(state)) {
+        long delayNanos = RETRY_BACKOFF.jitteredDelayNanos(0, environment.random());
+        Runnable retry = () -> propose(command, isDone, canPropose);
+        if (canPropose.test(state)) {
             metadataLog.propose(
                     command,
                     TIMEOUT_NANOS,
-                    decision ->
-                            environment.after(
-                                    decision instanceof ProposalResult.Agreed ? 0 : pause, again));
+                    result ->
+                            environment.schedule(
+                                    result instanceof ProposalResult.Committed ? 0 : delayNanos,
+                                    retry));
         } else {
-            environment.after(pause, again);
+            environment.schedule(delayNanos, retry);
         }
     }
 }

@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * A summary of the metadata log as stored on a stopped node.
  *
  * @param generation the generation of the stored log
- * @param slots how many entries of that generation the node has learned
+ * @param entryCount how many entries of that generation the node has learned
  * @param voters the voters for the next entry, as far as the node knows
  * @param mayVote whether its own vote would count
  * @param state the cluster metadata, or null if the node has no log
  */
 public record StoredLogSummary(
         Generation generation,
-        long slots,
+        long entryCount,
         Voters voters,
         boolean mayVote,
         @Nullable ClusterMetadata state) {
@@ -31,14 +31,15 @@ public record StoredLogSummary(
      *
      * @param random of no account
      */
-    public static StoredLogSummary of(NodeId node, LogState disk, RandomGenerator random) {
-        MetadataStateMachine log = new MetadataStateMachine(_ -> {});
-        ReplicatedLog part = PaxosLog.open(node, disk, log, random, /* nowNanos= */ 0);
+    public static StoredLogSummary of(NodeId node, LogState storedState, RandomGenerator random) {
+        MetadataStateMachine stateMachine = new MetadataStateMachine(_ -> {});
+        ReplicatedLog replicatedLog =
+                PaxosLog.open(node, storedState, stateMachine, random, /* nowNanos= */ 0);
         return new StoredLogSummary(
-                disk.generation(),
-                part.next().number() - 1,
-                part.voters(),
-                part.mayVote(),
-                log.state());
+                storedState.generation(),
+                replicatedLog.nextSlot().number() - 1,
+                replicatedLog.voters(),
+                replicatedLog.canVote(),
+                stateMachine.state());
     }
 }

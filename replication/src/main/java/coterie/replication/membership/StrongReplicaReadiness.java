@@ -23,30 +23,34 @@ final class StrongReplicaReadiness {
     /**
      * @param transfers how far the members are, as each has told last
      */
-    static boolean areLearned(ClusterMetadata agreed, Map<NodeId, TransferStatus> transfers) {
-        PendingRingChange change = agreed.membership().undertaking();
-        if (change == null || change.isCancelled() || !agreed.strong().areInUse()) {
+    static boolean isReady(ClusterMetadata metadata, Map<NodeId, TransferStatus> transfers) {
+        PendingRingChange change = metadata.membership().pendingChange();
+        if (change == null || change.isCancelled() || !metadata.strong().isInUse()) {
             return true;
         }
-        int copies = agreed.strong().copies();
-        Ring present = agreed.membership().ring();
-        Predicate<NodeId> takesPart = member -> agreed.strong().disks().containsKey(member);
-        Predicate<NodeId> hasLearned =
-                takesPart.and(member -> isDone(transfers.get(member), agreed.membership().epoch()));
-        return present.partitioner().all().stream()
+        int replicaCount = metadata.strong().replicaCount();
+        Ring currentRing = metadata.membership().ring();
+        Predicate<NodeId> hasRegisteredDisk =
+                member -> metadata.strong().disks().containsKey(member);
+        Predicate<NodeId> hasFetched =
+                hasRegisteredDisk.and(
+                        member -> isDone(transfers.get(member), metadata.membership().epoch()));
+        return currentRing.partitioner().all().stream()
                 .allMatch(partition ->
-                        !isMajority(present.preferenceList(partition, copies), takesPart)
+                        !isMajority(
+                                        currentRing.preferenceList(partition, replicaCount),
+                                        hasRegisteredDisk)
                                 || isMajority(
-                                        change.next().preferenceList(partition, copies),
-                                        hasLearned));
+                                        change.targetRing().preferenceList(partition, replicaCount),
+                                        hasFetched));
     }
 
     /** Where it is none that takes part by the present ring, nothing was ever chosen. */
-    private static boolean isMajority(PreferenceList list, Predicate<NodeId> which) {
-        return list.primaries().stream().filter(which).count() > list.n() / 2;
+    private static boolean isMajority(PreferenceList list, Predicate<NodeId> condition) {
+        return list.primaries().stream().filter(condition).count() > list.n() / 2;
     }
 
-    private static boolean isDone(@Nullable TransferStatus told, Epoch epoch) {
-        return told != null && told.epoch().equals(epoch) && told.fetchesLeft() == 0;
+    private static boolean isDone(@Nullable TransferStatus status, Epoch epoch) {
+        return status != null && status.epoch().equals(epoch) && status.fetchesLeft() == 0;
     }
 }

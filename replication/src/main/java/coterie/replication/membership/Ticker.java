@@ -10,43 +10,43 @@ import org.jspecify.annotations.Nullable;
 final class Ticker {
 
     private final Environment environment;
-    private final long busyNanos;
-    private final long restingNanos;
-    private final BooleanSupplier isAtRest;
+    private final long busyIntervalNanos;
+    private final long idleIntervalNanos;
+    private final BooleanSupplier isIdle;
     private final Runnable task;
-    private Environment.@Nullable Timer resting;
+    private Environment.@Nullable Timer idleTimer;
 
     Ticker(
             Environment environment,
-            long busyNanos,
-            long restingNanos,
-            BooleanSupplier isAtRest,
+            long busyIntervalNanos,
+            long idleIntervalNanos,
+            BooleanSupplier isIdle,
             Runnable task) {
         this.environment = environment;
-        this.busyNanos = busyNanos;
-        this.restingNanos = restingNanos;
-        this.isAtRest = isAtRest;
+        this.busyIntervalNanos = busyIntervalNanos;
+        this.idleIntervalNanos = idleIntervalNanos;
+        this.isIdle = isIdle;
         this.task = task;
     }
 
     /** Runs the task now, and from now on. */
     void tick() {
-        resting = null;
+        idleTimer = null;
         task.run();
-        if (isAtRest.getAsBoolean()) {
-            resting = environment.onBeat(restingNanos, this::tick);
+        if (isIdle.getAsBoolean()) {
+            idleTimer = environment.scheduleAligned(idleIntervalNanos, this::tick);
         } else {
-            environment.after(busyNanos, this::tick);
+            environment.schedule(busyIntervalNanos, this::tick);
         }
     }
 
     /** Something has happened: if that ends the rest, the next tick comes soon. */
-    void stir() {
-        Environment.Timer timer = resting;
-        if (timer != null && !isAtRest.getAsBoolean()) {
+    void wakeIfBusy() {
+        Environment.Timer timer = idleTimer;
+        if (timer != null && !isIdle.getAsBoolean()) {
             timer.cancel();
-            resting = null;
-            environment.after(busyNanos, this::tick);
+            idleTimer = null;
+            environment.schedule(busyIntervalNanos, this::tick);
         }
     }
 }

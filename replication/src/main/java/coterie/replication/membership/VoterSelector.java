@@ -23,74 +23,80 @@ import org.jspecify.annotations.Nullable;
 final class VoterSelector {
 
     /** How long a voter may be out of reach before another takes its place, if there is one. */
-    static final long TIMEOUT_NANOS = 30_000_000_000L;
+    static final long MAX_UNREACHABLE_NANOS = 30_000_000_000L;
 
     /** This node's view of the members. */
-    interface Outlook {
+    interface MemberHealth {
 
-        /** Whether the member was out of reach for longer than {@link #TIMEOUT_NANOS}. */
-        boolean isLost(NodeId member);
+        /** Whether the member was out of reach for longer than {@link #MAX_UNREACHABLE_NANOS}. */
+        boolean isLongUnreachable(NodeId member);
 
         /** Whether it is in reach now. */
         boolean isReachable(NodeId member);
 
-        /** Its incarnation, or {@link Voters#UNKNOWN}. */
+        /** Its incarnation, or {@link Voters#UNKNOWN_INCARNATION}. */
         long incarnationOf(NodeId member);
     }
 
     private final Membership membership;
-    private final Voters present;
-    private final Outlook outlook;
+    private final Voters currentVoters;
+    private final MemberHealth health;
 
-    private VoterSelector(Membership membership, Voters present, Outlook outlook) {
+    private VoterSelector(Membership membership, Voters currentVoters, MemberHealth health) {
         this.membership = membership;
-        this.present = present;
-        this.outlook = outlook;
+        this.currentVoters = currentVoters;
+        this.health = health;
     }
 
     /**
      * The voters to be, or null where those that there are will do, or nothing better can be had
      * yet.
      *
-     * @param most how many are wished for, an odd number
+     * @param maxVoters how many are wished for, an odd number
      */
-    static @Nullable Voters better(
-            Membership membership, Voters present, int most, Outlook outlook) {
-        if (present.isBootstrapping()) {
+    static @Nullable Voters selectIfChanged(
+            Membership membership, Voters currentVoters, int maxVoters, MemberHealth health) {
+        if (currentVoters.isBootstrapping()) {
             return null;
         }
-        Voters after = new VoterSelector(membership, present, outlook).chosen(most);
-        return after == null || after.equals(present) ? null : after;
+        Voters newVoters = new VoterSelector(membership, currentVoters, health).select(maxVoters);
+        return newVoters == null || newVoters.equals(currentVoters) ? null : newVoters;
     }
 
-    private @Nullable Voters chosen(int most) {
-        List<NodeId> staying = new ArrayList<>();
-        List<NodeId> lost = new ArrayList<>();
-        List<NodeId> others = new ArrayList<>();
+    private @Nullable Voters select(int maxVoters) {
+        List<NodeId> healthyVoters = new ArrayList<>();
+        List<NodeId> failedVoters = new ArrayList<>();
+        List<NodeId> candidates = new ArrayList<>();
         for (Map.Entry<NodeId, MemberState> entry : membership.states().entrySet()) {
             NodeId member = entry.getKey();
-            if (!isToVote(member, entry.getValue())) {
+            if (!isEligible(member, entry.getValue())) {
                 continue;
             }
-            if (present.contains(member)) {
-                boolean isGone = entry.getValue() == MemberState.REMOVED || outlook.isLost(member);
-                (isGone ? lost : staying).add(member);
-            } else if (!outlook.isLost(member)) {
-                others.add(member);
+            if (currentVoters.contains(member)) {
+                boolean hasFailed =
+                        entry.getValue() == MemberState.REMOVED || health.isLongUnreachable(member);
+                (hasFailed ? failedVoters : healthyVoters).add(member);
+            } else if (!health.isLongUnreachable(member)) {
+                candidates.add(member);
             }
         }
-        int size = largestOdd(Math.min(most, staying.size() + lost.size() + others.size()));
-        others.removeIf(member ->
-                !outlook.isReachable(member) || outlook.incarnationOf(member) == Voters.UNKNOWN);
+        int size =
+                largestOdd(
+                        Math.min(
+                                maxVoters,
+                                healthyVoters.size() + failedVoters.size() + candidates.size()));
+        candidates.removeIf(member ->
+                !health.isReachable(member)
+                        || health.incarnationOf(member) == Voters.UNKNOWN_INCARNATION);
         List<NodeId> chosen = new ArrayList<>();
-        for (List<NodeId> next : List.of(staying, others, lost)) {
-            addSpread(chosen, next, size);
+        for (List<NodeId> group : List.of(healthyVoters, candidates, failedVoters)) {
+            addAcrossZones(chosen, group, size);
         }
         if (chosen.size() != size || size == 0) {
             return null;
         }
-        if (new TreeSet<>(chosen).equals(new TreeSet<>(present.nodes()))) {
-            moveSeatOutOfMajorityZone(chosen, others);
+        if (new TreeSet<>(chosen).equals(new TreeSet<>(currentVoters.nodes()))) {
+            moveVoterOutOfMajorityZone(chosen, candidates);
         }
         return voters(chosen);
     }
@@ -99,20 +105,20 @@ final class VoterSelector {
      * The loss of a zone that holds a majority would stop the log. One seat moves at a time, and
      * only to a zone that then has no more seats than the one that gives it up.
      */
-    private void moveSeatOutOfMajorityZone(List<NodeId> chosen, List<NodeId> candidates) {
-        NodeId giver =
+    private void moveVoterOutOfMajorityZone(List<NodeId> chosen, List<NodeId> candidates) {
+        NodeId outgoing =
                 chosen.stream()
-                        .filter(voter -> 2 * ofItsZone(chosen, voter) > chosen.size())
-                        .min(Comparator.comparing(outlook::isReachable))
+                        .filter(voter -> 2 * countInSameZone(chosen, voter) > chosen.size())
+                        .min(Comparator.comparing(health::isReachable))
                         .orElse(null);
-        NodeId taker =
+        NodeId incoming =
                 candidates.stream()
-                        .min(Comparator.comparingLong(member -> ofItsZone(chosen, member)))
+                        .min(Comparator.comparingLong(member -> countInSameZone(chosen, member)))
                         .orElse(null);
-        if (giver != null
-                && taker != null
-                && ofItsZone(chosen, taker) + 1 < ofItsZone(chosen, giver)) {
-            chosen.set(chosen.indexOf(giver), taker);
+        if (outgoing != null
+                && incoming != null
+                && countInSameZone(chosen, incoming) + 1 < countInSameZone(chosen, outgoing)) {
+            chosen.set(chosen.indexOf(outgoing), incoming);
         }
     }
 
@@ -121,8 +127,8 @@ final class VoterSelector {
      * away, and if who goes voted no more, the cluster would long have fewer voters than members to
      * spare. Where the change is undone, they pass back.
      */
-    private boolean isToVote(NodeId member, MemberState state) {
-        PendingRingChange change = membership.undertaking();
+    private boolean isEligible(NodeId member, MemberState state) {
+        PendingRingChange change = membership.pendingChange();
         boolean isSwitching = change != null && change.step() == Step.SWITCH;
         return switch (state) {
             case ACTIVE, STANDBY, JOINING ->
@@ -131,24 +137,26 @@ final class VoterSelector {
         };
     }
 
-    static int largestOdd(int most) {
-        return most % 2 == 0 ? Math.max(0, most - 1) : most;
+    static int largestOdd(int limit) {
+        return limit % 2 == 0 ? Math.max(0, limit - 1) : limit;
     }
 
     /** Adds up to so many, those of zones that are least among them first, then by name. */
-    private void addSpread(List<NodeId> chosen, List<NodeId> candidates, int size) {
-        SortedSet<NodeId> left = new TreeSet<>(candidates);
-        while (chosen.size() < size && !left.isEmpty()) {
-            NodeId next =
-                    left.stream()
-                            .min(Comparator.comparingLong(member -> ofItsZone(chosen, member)))
+    private void addAcrossZones(List<NodeId> chosen, List<NodeId> candidates, int size) {
+        SortedSet<NodeId> remaining = new TreeSet<>(candidates);
+        while (chosen.size() < size && !remaining.isEmpty()) {
+            NodeId candidate =
+                    remaining.stream()
+                            .min(
+                                    Comparator.comparingLong(
+                                            member -> countInSameZone(chosen, member)))
                             .orElseThrow();
-            left.remove(next);
-            chosen.add(next);
+            remaining.remove(candidate);
+            chosen.add(candidate);
         }
     }
 
-    private long ofItsZone(List<NodeId> chosen, NodeId member) {
+    private long countInSameZone(List<NodeId> chosen, NodeId member) {
         return chosen.stream().filter(other -> zone(other).equals(zone(member))).count();
     }
 
@@ -158,11 +166,11 @@ final class VoterSelector {
     }
 
     private Voters voters(List<NodeId> nodes) {
-        Voters voters = Voters.NOBODY;
+        Voters voters = Voters.EMPTY;
         for (NodeId node : nodes) {
-            long admitted = present.incarnationOf(node);
-            boolean isNew = !present.contains(node);
-            voters = voters.with(node, isNew ? outlook.incarnationOf(node) : admitted);
+            long currentIncarnation = currentVoters.incarnationOf(node);
+            boolean isNew = !currentVoters.contains(node);
+            voters = voters.with(node, isNew ? health.incarnationOf(node) : currentIncarnation);
         }
         return voters;
     }

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class ClusterContextRead extends Operation<@Nullable CausalContext> {
 
     private final Key key;
-    private final Deque<List<NodeId>> rounds = new ArrayDeque<>(2);
-    private final Set<NodeId> awaited = new TreeSet<>();
-    private CausalContext known = CausalContext.EMPTY;
+    private final Deque<List<NodeId>> remainingRounds = new ArrayDeque<>(2);
+    private final Set<NodeId> pendingNodes = new TreeSet<>();
+    private CausalContext mergedContext = CausalContext.EMPTY;
 
     /**
      * @param n how many primaries the key has for the one who asks
@@ -45,58 +45,58 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
         super(
                 shard,
                 timeoutNanos,
-                known -> {
-                    shard.inProgress().surveys().remove(0);
-                    listener.accept(known);
+                context -> {
+                    shard.activeOperations().contextReadLimiter().release(0);
+                    listener.accept(context);
                 });
         this.key = key;
         List<NodeId> primaries =
-                shard.rings().writeLists(key, n).stream()
+                shard.rings().writePreferenceLists(key, n).stream()
                         .map(PreferenceList::primaries)
                         .flatMap(List::stream)
                         .distinct()
                         .toList();
-        rounds.add(
-                shard.rings().agreed().membership().states().keySet().stream()
+        remainingRounds.add(
+                shard.rings().metadata().membership().states().keySet().stream()
                         .filter(shard.rings().topology()::hasMember)
                         .filter(member -> !primaries.contains(member))
                         .toList());
-        rounds.add(primaries);
+        remainingRounds.add(primaries);
     }
 
-    static boolean hasRoom(ShardContext shard) {
-        return !shard.inProgress().surveys().isFull();
+    static boolean hasCapacity(ShardContext shard) {
+        return !shard.activeOperations().contextReadLimiter().isFull();
     }
 
     void start() {
-        shard().inProgress().surveys().add(0);
+        shard().activeOperations().contextReadLimiter().acquire(0);
         armDeadline();
-        proceed();
+        queryNextRoundOrFinish();
     }
 
-    private void proceed() {
-        while (awaited.isEmpty() && !rounds.isEmpty()) {
-            List<NodeId> round = rounds.remove();
-            awaited.addAll(round);
+    private void queryNextRoundOrFinish() {
+        while (pendingNodes.isEmpty() && !remainingRounds.isEmpty()) {
+            List<NodeId> round = remainingRounds.remove();
+            pendingNodes.addAll(round);
             for (NodeId node : round) {
-                call(node, this::query, held -> answered(node, held), _ -> finish(null));
+                call(node, this::readRequest, reply -> onReadReply(node, reply), _ -> finish(null));
             }
         }
-        if (awaited.isEmpty()) {
-            finish(known);
+        if (pendingNodes.isEmpty()) {
+            finish(mergedContext);
         }
     }
 
-    private PeerRequest.Read query(long id) {
-        int all = StoredRecord.MAX_COPIES;
-        return new PeerRequest.Read(id, shard().epoch(), key, all, all, true);
+    private PeerRequest.Read readRequest(long id) {
+        int maxReplicas = StoredRecord.MAX_REPLICA_COUNT;
+        return new PeerRequest.Read(id, shard().epoch(), key, maxReplicas, maxReplicas, true);
     }
 
-    private void answered(NodeId from, PeerReply.ReadReply held) {
-        if (held.verified()) {
-            known = known.join(held.record().siblings().context());
-            awaited.remove(from);
-            proceed();
+    private void onReadReply(NodeId from, PeerReply.ReadReply reply) {
+        if (reply.verified()) {
+            mergedContext = mergedContext.join(reply.record().siblings().context());
+            pendingNodes.remove(from);
+            queryNextRoundOrFinish();
         } else {
             finish(null);
         }
@@ -104,12 +104,12 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
 
     /** What moves now may move past the request. */
     @Override
-    protected void ringChanged() {
+    protected void onRingChanged() {
         finish(null);
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         finish(null);
     }
 }

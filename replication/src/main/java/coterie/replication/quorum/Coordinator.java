@@ -19,10 +19,10 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.hint.HintWriter;
-import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
-import coterie.replication.shard.Latencies;
+import coterie.replication.shard.PeerCall;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.Tracer;
 import coterie.replication.transport.message.PeerReply;
@@ -51,22 +51,22 @@ public final class Coordinator {
 
     private final ShardContext shard;
     private final Replica replica;
-    private final PrunedContextEntries forgotten;
+    private final PrunedContextEntries prunedEntries;
     private final HybridClock clock = new HybridClock();
-    private final PeerWriteTime peerWriteTime = new PeerWriteTime();
-    private final HintWriter hintKeeping;
-    private final ForwardedRequests forwarded;
+    private final PeerWriteLatency peerWriteLatency = new PeerWriteLatency();
+    private final HintWriter hintWriter;
+    private final ForwardedRequests forwardedRequests;
 
     /**
      * @param replica this node's own
-     * @param forgotten what it has lately forgotten of its keys' contexts
+     * @param prunedEntries what it has lately forgotten of its keys' contexts
      */
-    public Coordinator(ShardContext shard, Replica replica, PrunedContextEntries forgotten) {
+    public Coordinator(ShardContext shard, Replica replica, PrunedContextEntries prunedEntries) {
         this.shard = shard;
         this.replica = replica;
-        this.forgotten = forgotten;
-        this.hintKeeping = new HintWriter(shard);
-        this.forwarded = new ForwardedRequests(shard);
+        this.prunedEntries = prunedEntries;
+        this.hintWriter = new HintWriter(shard);
+        this.forwardedRequests = new ForwardedRequests(shard);
     }
 
     ShardContext shard() {
@@ -78,224 +78,247 @@ public final class Coordinator {
         return clock;
     }
 
-    PeerWriteTime peerWriteTime() {
-        return peerWriteTime;
+    PeerWriteLatency peerWriteLatency() {
+        return peerWriteLatency;
     }
 
-    public HintWriter hintKeeping() {
-        return hintKeeping;
+    public HintWriter hintWriter() {
+        return hintWriter;
     }
 
-    PrunedContextEntries forgotten() {
-        return forgotten;
+    PrunedContextEntries prunedEntries() {
+        return prunedEntries;
     }
 
     /** Whether a session's request comes before changes of n are remembered. */
-    private boolean isEarly(Quorum.@Nullable Kind kind) {
-        return kind == Quorum.Kind.SESSION && !shard.rings().agreed().strong().hasCopies();
+    private boolean mustAwaitSessionSupport(Quorum.@Nullable Kind kind) {
+        return kind == Quorum.Kind.SESSION && !shard.rings().metadata().strong().hasReplicaCount();
     }
 
     /** Lets such a request wait, as one of those in flight. */
-    private void postpone(long timeoutNanos, Consumer<? super Failure> failed, LongConsumer again) {
-        if (shard.inFlight().admit(failed)) {
-            shard.awaitCopies(
+    private void awaitSessionSupport(
+            long timeoutNanos, Consumer<? super Failure> onFailure, LongConsumer retry) {
+        if (shard.requestLimiter().admitOrReject(onFailure)) {
+            shard.awaitStrongReplicaCount(
                     timeoutNanos,
-                    shard.inFlight().counted(failed),
-                    shard.inFlight().<Long>counted(again::accept)::accept);
+                    shard.requestLimiter().releaseOnCompletion(onFailure),
+                    shard.requestLimiter().<Long>releaseOnCompletion(retry::accept)::accept);
         }
     }
 
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
-        if (isEarly(request.kind())) {
-            postpone(request.timeoutNanos(), listener, left -> get(request.within(left), listener));
+        if (mustAwaitSessionSupport(request.kind())) {
+            awaitSessionSupport(
+                    request.timeoutNanos(),
+                    listener,
+                    remainingNanos -> get(request.withTimeout(remainingNanos), listener));
             return;
         }
-        BucketProperties bucket = shard.rings().bucket(request.key().bucket());
-        int members = shard.rings().reads().claimingMembers();
-        QuorumSpec terms =
-                QuorumSpec.settle(
-                        request.n(), request.r(), request.kind(), bucket.r(), bucket, members);
-        if (terms == null) {
-            listener.accept(invalid(request.n(), request.r(), bucket.r(), bucket, members));
-        } else if (hasLease(terms, listener) && shard.inFlight().admit(listener)) {
+        BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
+        int memberCount = shard.rings().readRing().nonStandbyCount();
+        QuorumSpec quorum =
+                QuorumSpec.fromRequest(
+                        request.n(), request.r(), request.kind(), bucket.r(), bucket, memberCount);
+        if (quorum == null) {
+            listener.accept(
+                    invalidQuorum(request.n(), request.r(), bucket.r(), bucket, memberCount));
+        } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
             // A majority by the bucket's n is to find what a majority by an earlier one has.
-            boolean looksBack =
+            boolean includesEarlierN =
                     !bucket.earlierN().isEmpty()
                             && request.n() == null
-                            && terms.among(members).overlapsItself();
+                            && quorum.resolve(memberCount).isStrictMajority();
             read(
                     request,
-                    looksBack ? terms.alsoBy(bucket.earlierN()) : terms,
-                    shown(bucket, shard.inFlight().counted(listener)));
+                    includesEarlierN ? quorum.withEarlierN(bucket.earlierN()) : quorum,
+                    withVisibleSiblings(
+                            bucket, shard.requestLimiter().releaseOnCompletion(listener)));
         }
     }
 
-    void read(GetRequest request, QuorumSpec terms, Consumer<ReadOutcome> listener) {
+    void read(GetRequest request, QuorumSpec quorum, Consumer<ReadOutcome> listener) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
-        Consumer<ReadOutcome> once =
+        Consumer<ReadOutcome> onFirstAttempt =
                 outcome -> {
-                    long left = deadline - shard.environment().nanos();
-                    if (left > 0
-                            && lacksContextAlone(outcome)
-                            && ClusterContextRead.hasRoom(shard)) {
-                        readAllThatIsKnown(request, terms, left, outcome, listener);
+                    long remainingNanos = deadline - shard.environment().nanos();
+                    if (remainingNanos > 0
+                            && failedOnlyOnContext(outcome)
+                            && ClusterContextRead.hasCapacity(shard)) {
+                        retryWithClusterContext(request, quorum, remainingNanos, outcome, listener);
                     } else {
                         listener.accept(outcome);
                     }
                 };
-        CausalContext atLeast = request.atLeast();
-        if (atLeast == null) {
-            new ReadOperation(shard, replica, request, terms, listener).start();
+        CausalContext clientContext = request.minContext();
+        if (clientContext == null) {
+            new ReadOperation(shard, replica, request, quorum, listener).start();
         } else {
-            CausalContext known = atLeast.without(forgotten.of(request.key()));
-            GetRequest asked = request.including(known, request.timeoutNanos());
-            new ReadOperation(shard, replica, asked, terms, once).start();
+            CausalContext requiredContext =
+                    clientContext.without(prunedEntries.forKey(request.key()));
+            GetRequest prunedRequest =
+                    request.withMinContext(requiredContext, request.timeoutNanos());
+            new ReadOperation(shard, replica, prunedRequest, quorum, onFirstAttempt).start();
         }
     }
 
     /** Whether enough have answered, and none of them knew all that the client has seen. */
-    private static boolean lacksContextAlone(ReadOutcome outcome) {
+    private static boolean failedOnlyOnContext(ReadOutcome outcome) {
         return outcome instanceof Failure.QuorumNotMet failure
                 && failure.received() >= failure.required();
     }
 
     /** What nobody knows any more is not waited for; all else the answer must include. */
-    private void readAllThatIsKnown(
+    private void retryWithClusterContext(
             GetRequest request,
-            QuorumSpec terms,
-            long leftNanos,
+            QuorumSpec quorum,
+            long timeoutNanos,
             ReadOutcome failure,
             Consumer<ReadOutcome> listener) {
-        shard.happened(Event.READ_ASKED_EVERYBODY);
-        long deadline = shard.environment().nanos() + leftNanos;
-        Consumer<@Nullable CausalContext> next =
-                known -> {
-                    long left = deadline - shard.environment().nanos();
-                    if (known == null || left <= 0) {
+        shard.recordEvent(Event.READ_QUERIED_ALL_MEMBERS);
+        long deadline = shard.environment().nanos() + timeoutNanos;
+        Consumer<@Nullable CausalContext> onClusterContext =
+                clusterContext -> {
+                    long remainingNanos = deadline - shard.environment().nanos();
+                    if (clusterContext == null || remainingNanos <= 0) {
                         listener.accept(failure);
                     } else {
-                        GetRequest fromScratch = request.including(known, left);
-                        new ReadOperation(shard, replica, fromScratch, terms, listener).start();
+                        GetRequest retry = request.withMinContext(clusterContext, remainingNanos);
+                        new ReadOperation(shard, replica, retry, quorum, listener).start();
                     }
                 };
-        long timeout = Latencies.waitNanos(leftNanos);
-        new ClusterContextRead(shard, request.key(), terms.copies(), timeout, next).start();
+        long contextTimeoutNanos = PeerLatencies.fallbackDelayNanos(timeoutNanos);
+        new ClusterContextRead(
+                        shard,
+                        request.key(),
+                        quorum.maxReplicaCount(),
+                        contextTimeoutNanos,
+                        onClusterContext)
+                .start();
     }
 
     /**
      * Whether a request with such a quorum may be answered, as far as the lease is concerned. It is
      * looked at once more before the answer.
      */
-    private boolean hasLease(QuorumSpec terms, Consumer<? super Failure.NoLease> listener) {
-        if (terms.isSloppy() || shard.mayServeStrict()) {
+    private boolean checkLease(QuorumSpec quorum, Consumer<? super Failure.NoLease> listener) {
+        if (quorum.isSloppy() || shard.mayServeStrict()) {
             return true;
         }
-        shard.happened(Event.LEASE_MISSING);
+        shard.recordEvent(Event.LEASE_MISSING);
         listener.accept(new Failure.NoLease(shard.self()));
         return false;
     }
 
-    private Consumer<ReadOutcome> shown(BucketProperties bucket, Consumer<ReadOutcome> listener) {
+    private Consumer<ReadOutcome> withVisibleSiblings(
+            BucketProperties bucket, Consumer<ReadOutcome> listener) {
         return outcome ->
                 listener.accept(
                         outcome instanceof ReadOutcome.Read read
-                                ? read.visible(bucket, shard.readMillis())
+                                ? read.visibleToClient(bucket, shard.expiryCutoffMillis())
                                 : outcome);
     }
 
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
-        if (isEarly(request.kind())) {
-            postpone(request.timeoutNanos(), listener, left -> put(request.within(left), listener));
+        if (mustAwaitSessionSupport(request.kind())) {
+            awaitSessionSupport(
+                    request.timeoutNanos(),
+                    listener,
+                    remainingNanos -> put(request.withTimeout(remainingNanos), listener));
             return;
         }
-        BucketProperties bucket = shard.rings().bucket(request.key().bucket());
-        int members = shard.rings().reads().claimingMembers();
-        QuorumSpec terms =
-                QuorumSpec.settle(
-                        request.n(), request.w(), request.kind(), bucket.w(), bucket, members);
-        if (terms == null) {
-            listener.accept(invalid(request.n(), request.w(), bucket.w(), bucket, members));
-        } else if (hasLease(terms, listener) && shard.inFlight().admit(listener)) {
-            Consumer<WriteOutcome> client = shard.inFlight().counted(listener);
-            if (terms.kind() == Quorum.Kind.SESSION && SessionWrite.readsFirst(request, bucket)) {
-                new SessionWrite(this, request, terms, bucket, client).start(replica);
+        BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
+        int memberCount = shard.rings().readRing().nonStandbyCount();
+        QuorumSpec quorum =
+                QuorumSpec.fromRequest(
+                        request.n(), request.w(), request.kind(), bucket.w(), bucket, memberCount);
+        if (quorum == null) {
+            listener.accept(
+                    invalidQuorum(request.n(), request.w(), bucket.w(), bucket, memberCount));
+        } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
+            Consumer<WriteOutcome> trackedListener =
+                    shard.requestLimiter().releaseOnCompletion(listener);
+            if (quorum.kind() == Quorum.Kind.SESSION && SessionWrite.needsRead(request, bucket)) {
+                new SessionWrite(this, request, quorum, bucket, trackedListener).start(replica);
             } else {
-                put(request, terms, client);
+                put(request, quorum, trackedListener);
             }
         }
     }
 
     /** Has the write coordinated by whoever may do so by the ring in force. */
-    public void put(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
-        if (isReplica(request.key(), terms.n())) {
-            write(request, Target.primary(shard.self()), terms, true, listener);
+    public void put(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
+        if (isReplica(request.key(), quorum.n())) {
+            write(request, Target.primary(shard.self()), quorum, true, listener);
         } else {
-            forward(request, terms, listener);
+            forward(request, quorum, listener);
         }
     }
 
     void write(
             PutRequest request,
             Target self,
-            QuorumSpec terms,
+            QuorumSpec quorum,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
         switch (request.action()) {
             case KeyWrite.UpdateMap(MapUpdate update) ->
-                    new MapRequest(this, request, terms, mayForward, listener).update(update);
+                    new MapWritePreparation(this, request, quorum, mayForward, listener)
+                            .update(update);
             case KeyWrite.Store(Value value) -> {
                 Consumer<WriteOutcome> onOutcome =
-                        request.seen() != null && self.isPrimary()
-                                ? new MapRequest(this, request, terms, mayForward, listener)
-                                        .unlessDeleted(value)
+                        request.context() != null && self.isPrimary()
+                                ? new MapWritePreparation(
+                                                this, request, quorum, mayForward, listener)
+                                        .retryIfMapDeleted(value)
                                 : listener;
-                new WriteOperation(this, request, self, terms, mayForward, onOutcome).start(value);
+                new WriteOperation(this, request, self, quorum, mayForward, onOutcome).start(value);
             }
         }
     }
 
-    private boolean isOther(NodeId node) {
+    private boolean isPeer(NodeId node) {
         return !node.equals(shard.self());
     }
 
     /** Hands the write to another replica of its key. */
-    void forward(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
-        PreferenceList list = shard.rings().replicas(request.key(), terms.n());
+    void forward(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
+        PreferenceList preferenceList = shard.rings().readPreferenceList(request.key(), quorum.n());
         List<NodeId> candidates =
-                shard.inOrderOfAsking(list.primaries()).stream()
-                        .filter(this::isOther)
-                        .filter(node -> !terms.isSloppy() || shard.isInReach(node))
+                shard.rankByLatency(preferenceList.primaries()).stream()
+                        .filter(this::isPeer)
+                        .filter(node -> !quorum.isSloppy() || shard.isResponsive(node))
                         .toList();
-        new ForwardOperation(this, request, terms, list, candidates, listener).start();
+        new ForwardOperation(this, request, quorum, preferenceList, candidates, listener).start();
     }
 
     /**
      * Whether this node may coordinate a write of the key where no replica can. One that comes or
      * goes may not: it would be gone, if the change is undone or ends, with what nobody else has.
      */
-    boolean mayStandIn(Key key, QuorumSpec terms) {
-        return terms.isSloppy()
-                && shard.takesHints()
-                && shard.rings().topology().isSettledMember(shard.self())
-                && !isReplica(key, terms.n());
+    boolean canCoordinateAsFallback(Key key, QuorumSpec quorum) {
+        return quorum.isSloppy()
+                && shard.areHintsEnabled()
+                && shard.rings().topology().isActiveInAllRings(shard.self())
+                && !isReplica(key, quorum.n());
     }
 
     /** Coordinates a write of which no replica has taken notice, as a fallback for the first. */
-    void standIn(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
-        shard.happened(Event.WRITE_COORDINATED_BY_FALLBACK);
-        PreferenceList list = shard.rings().replicas(request.key(), terms.n());
-        Target self = new Target(shard.self(), list.primaries().getFirst());
-        write(request, self, terms, false, listener);
+    void coordinateAsFallback(
+            PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
+        shard.recordEvent(Event.WRITE_COORDINATED_BY_FALLBACK);
+        PreferenceList preferenceList = shard.rings().readPreferenceList(request.key(), quorum.n());
+        Target self = new Target(shard.self(), preferenceList.primaries().getFirst());
+        write(request, self, quorum, false, listener);
     }
 
     /** Coordinates a write that another node has forwarded. */
-    public void forwarded(NodeId from, WriteRequest.ForwardWrite request) {
-        answerOnce(
+    public void onForwardedWrite(NodeId from, WriteRequest.ForwardWrite request) {
+        executeOnce(
                 from,
                 request,
                 listener -> {
-                    if (!isReplica(request.key(), request.terms().n())) {
-                        shard.happened(Event.MISDIRECTED);
+                    if (!isReplica(request.key(), request.quorum().n())) {
+                        shard.recordEvent(Event.MISDIRECTED);
                         PeerReply.Reason reason =
                                 request.epoch().equals(shard.epoch())
                                         ? PeerReply.Reason.MISDIRECTED
@@ -306,14 +329,14 @@ public final class Coordinator {
                     coordinate(
                             from,
                             request,
-                            outcome -> listener.accept(answer(request.id(), outcome)));
+                            outcome -> listener.accept(toReply(request.id(), outcome)));
                 });
     }
 
     /** Does not coordinate it, and will not do so where a duplicate comes. */
     public void rejectForwarded(
             NodeId from, WriteRequest.ForwardWrite request, PeerReply.Reason reason) {
-        answerOnce(
+        executeOnce(
                 from,
                 request,
                 listener ->
@@ -322,85 +345,89 @@ public final class Coordinator {
     }
 
     /** Whether the write was forwarded here before. */
-    public boolean remembers(NodeId from, WriteRequest.ForwardWrite request) {
-        return forwarded.remembers(from, request.id());
+    public boolean isDuplicate(NodeId from, WriteRequest.ForwardWrite request) {
+        return forwardedRequests.contains(from, request.id());
     }
 
-    private void answerOnce(
+    private void executeOnce(
             NodeId from, WriteRequest.ForwardWrite request, Consumer<Consumer<PeerReply>> write) {
-        forwarded.once(from, request.id(), write, reply -> shard.reply(from, reply));
+        forwardedRequests.executeOnce(from, request.id(), write, reply -> shard.reply(from, reply));
     }
 
     private void coordinate(
             NodeId from, WriteRequest.ForwardWrite request, Consumer<WriteOutcome> listener) {
-        if (hasLease(request.terms(), listener) && shard.inFlight().admit(listener)) {
+        if (checkLease(request.quorum(), listener)
+                && shard.requestLimiter().admitOrReject(listener)) {
             PutRequest put =
                     new PutRequest(
                             request.key(),
                             request.action(),
-                            request.seen(),
+                            request.context(),
                             request.latestMillis(),
-                            request.terms().n(),
-                            request.terms().count(),
-                            request.terms().kind(),
+                            request.quorum().n(),
+                            request.quorum().count(),
+                            request.quorum().kind(),
                             request.timeoutMillis() * 1_000_000L,
                             request.isTraced() ? new RequestTrace() : null);
             Target self = Target.primary(shard.self());
             write(
                     put,
                     self,
-                    request.terms(),
+                    request.quorum(),
                     false,
-                    Tracer.sendingBack(
+                    Tracer.withTraceReply(
                             shard,
                             put.trace(),
                             from,
                             request.id(),
-                            shard.inFlight().counted(listener)));
+                            shard.requestLimiter().releaseOnCompletion(listener)));
         }
     }
 
     boolean isReplica(Key key, int n) {
-        return shard.rings().writeLists(key, n).stream()
-                .anyMatch(list -> list.isPrimary(shard.self()));
+        return shard.rings().writePreferenceLists(key, n).stream()
+                .anyMatch(preferenceList -> preferenceList.isPrimary(shard.self()));
     }
 
     /**
      * A closed replica has done nothing, and says so in the way that lets the sender try the next
      * one.
      */
-    private PeerReply answer(long id, WriteOutcome outcome) {
+    private PeerReply toReply(long id, WriteOutcome outcome) {
         return outcome instanceof Failure.NotReady
                 ? new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.NOT_READY)
-                : new PeerReply.Forwarded(id, shard.epoch(), outcome);
+                : new PeerReply.ForwardReply(id, shard.epoch(), outcome);
     }
 
-    public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            Consumer<ReadOutcome> asker =
-                    timed(shard.rings().bucket(key.bucket()), shard.inFlight().counted(listener));
-            Quorum one = new Quorum(1, 1, Quorum.Kind.STRICT);
-            Round round = new Round(List.of(new ReplicaSet(one, List.of(member), List.of())));
+    public void readReplica(
+            Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
+        if (shard.requestLimiter().admitOrReject(listener)) {
+            Consumer<ReadOutcome> onOutcome =
+                    withLatestWriteTime(
+                            shard.rings().bucketProperties(key.bucket()),
+                            shard.requestLimiter().releaseOnCompletion(listener));
+            Quorum singleReplica = new Quorum(1, 1, Quorum.Kind.STRICT);
+            Round round =
+                    new Round(List.of(new ReplicaSet(singleReplica, List.of(member), List.of())));
             Target target = Target.primary(member);
-            new Call(shard, member, timeoutNanos)
+            new PeerCall(shard, member, timeoutNanos)
                     .send(
                             id -> new PeerRequest.Read(id, shard.epoch(), key, 1, 1, true),
-                            held ->
-                                    asker.accept(
+                            reply ->
+                                    onOutcome.accept(
                                             new ReadOutcome.Read(
-                                                    held.record().siblings(),
-                                                    round.with(target, ReplicaState.OK)
-                                                            .evidence(
-                                                                    shard.self(), shard.epoch()))),
+                                                    reply.record().siblings(),
+                                                    round.withState(target, ReplicaState.OK)
+                                                            .receipt(shard.self(), shard.epoch()))),
                             failure ->
-                                    asker.accept(
-                                            round.with(target, failure.state())
-                                                    .notMet(Failure.Outcome.NOTHING_DONE)));
+                                    onOutcome.accept(
+                                            round.withState(target, failure.state())
+                                                    .quorumNotMet(Failure.Outcome.NOTHING_DONE)));
         }
     }
 
     /** Who looks at a replica sees all siblings, and may write after them all the same. */
-    private static Consumer<ReadOutcome> timed(
+    private static Consumer<ReadOutcome> withLatestWriteTime(
             BucketProperties bucket, Consumer<ReadOutcome> listener) {
         return switch (bucket.conflict()) {
             case SIBLINGS -> listener;
@@ -408,43 +435,55 @@ public final class Coordinator {
                     outcome ->
                             listener.accept(
                                     outcome instanceof ReadOutcome.Read read
-                                            ? read.timed()
+                                            ? read.withLatestWriteMillis()
                                             : outcome);
         };
     }
 
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
-        QuorumSpec terms =
+        QuorumSpec quorum =
                 QuorumSpec.ofListing(
-                        shard.rings().bucket(request.bucket()),
-                        request.r() == null ? ReplicaCount.Word.ONE : request.r());
-        if (shard.inFlight().admit(listener)) {
-            OrdinaryListing keys = new OrdinaryListing(shard, terms, request.r() != null);
-            new ListOperation<>(shard, request, keys, shard.inFlight().counted(listener)).start();
+                        shard.rings().bucketProperties(request.bucket()),
+                        request.r() == null ? ReplicaCount.Symbolic.ONE : request.r());
+        if (shard.requestLimiter().admitOrReject(listener)) {
+            OrdinaryKeyListingSource source =
+                    new OrdinaryKeyListingSource(shard, quorum, request.r() != null);
+            new ListOperation<>(
+                            shard,
+                            request,
+                            source,
+                            shard.requestLimiter().releaseOnCompletion(listener))
+                    .start();
         }
     }
 
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
-        BucketProperties bucket = shard.rings().bucket(request.bucket());
-        QuorumSpec terms =
+        BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
+        QuorumSpec quorum =
                 QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r());
-        if (terms.among(shard.rings().reads().claimingMembers()).overlapsItself()) {
-            terms = terms.alsoBy(bucket.earlierN());
+        if (quorum.resolve(shard.rings().readRing().nonStandbyCount()).isStrictMajority()) {
+            quorum = quorum.withEarlierN(bucket.earlierN());
         }
-        OrdinaryRange keys = new OrdinaryRange(shard, replica, bucket, terms);
-        if ((!keys.needsLease() || hasLease(terms, listener)) && shard.inFlight().admit(listener)) {
-            new RangeOperation(shard, request, keys, shard.inFlight().counted(listener)).start();
+        OrdinaryKeyRangeSource source = new OrdinaryKeyRangeSource(shard, replica, bucket, quorum);
+        if ((!source.needsLease() || checkLease(quorum, listener))
+                && shard.requestLimiter().admitOrReject(listener)) {
+            new RangeOperation(
+                            shard,
+                            request,
+                            source,
+                            shard.requestLimiter().releaseOnCompletion(listener))
+                    .start();
         }
     }
 
-    private static Failure.InvalidQuorum invalid(
+    private static Failure.InvalidQuorum invalidQuorum(
             @Nullable Integer n,
             @Nullable ReplicaCount count,
             ReplicaCount defaultCount,
             BucketProperties bucket,
-            int members) {
-        int replicas = n != null ? n : Math.min(bucket.n(), members);
-        ReplicaCount asked = count != null ? count : defaultCount;
-        return new Failure.InvalidQuorum(replicas, asked.of(replicas), members);
+            int memberCount) {
+        int replicas = n != null ? n : Math.min(bucket.n(), memberCount);
+        ReplicaCount requested = count != null ? count : defaultCount;
+        return new Failure.InvalidQuorum(replicas, requested.resolve(replicas), memberCount);
     }
 }

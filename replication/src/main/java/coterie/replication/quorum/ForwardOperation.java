@@ -7,8 +7,8 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Latencies;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.WriteRequest;
@@ -32,188 +32,189 @@ import java.util.function.Consumer;
  * replica was just heard from, all replicas are probed, and the first to respond gets the write.
  */
 final class ForwardOperation extends Operation<WriteOutcome>
-        implements PendingCalls.Asker<PeerReply.Forwarded> {
+        implements PendingCalls.ReplyHandler<PeerReply.ForwardReply> {
 
     private final Coordinator coordinator;
     private final PutRequest request;
-    private final QuorumSpec terms;
+    private final QuorumSpec quorum;
     private final Deque<NodeId> candidates;
     private Round round;
     private boolean isProbing;
-    private boolean isRingToCome;
-    private Failure.Outcome outcome = Failure.Outcome.NOTHING_DONE;
+    private boolean isAwaitingNewerRing;
+    private Failure.Outcome outcomeOnFailure = Failure.Outcome.NOTHING_DONE;
 
     /**
-     * @param list the key's preference list
+     * @param preferenceList the key's preference list
      * @param candidates those of its primaries that may coordinate, in the order in which they are
      *     to be tried
      */
     ForwardOperation(
             Coordinator coordinator,
             PutRequest request,
-            QuorumSpec terms,
-            PreferenceList list,
+            QuorumSpec quorum,
+            PreferenceList preferenceList,
             List<NodeId> candidates,
             Consumer<WriteOutcome> listener) {
         super(coordinator.shard(), request.timeoutNanos(), request.trace(), listener);
         this.coordinator = coordinator;
         this.request = request;
-        this.terms = terms;
-        this.round = Round.of(List.of(list), terms);
+        this.quorum = quorum;
+        this.round = Round.of(List.of(preferenceList), quorum);
         this.candidates = new ArrayDeque<>(candidates);
     }
 
     void start() {
         armDeadline();
-        tryNext();
+        tryNextReplica();
     }
 
-    private void tryNext() {
+    private void tryNextReplica() {
         NodeId next = candidates.peek();
         if (next == null) {
-            if (!standIn()) {
-                finish(round.notMet(outcome));
+            if (!tryCoordinateAsFallback()) {
+                finish(round.quorumNotMet(outcomeOnFailure));
             }
-        } else if (shard().latencies().wasJustHeard(next, shard().environment().nanos())) {
-            handTo(next);
+        } else if (shard().latencies().hasRepliedRecently(next, shard().environment().nanos())) {
+            forwardTo(next);
         } else {
             probeAll();
         }
     }
 
-    private void handTo(NodeId node) {
+    private void forwardTo(NodeId node) {
         isProbing = false;
         candidates.remove(node);
-        if (ask(node, this::forwarded, this)) {
-            shard().happened(Event.WRITE_FORWARDED);
-            tracer().asked(Target.primary(node), "coordinate");
-            round = round.with(Target.primary(node), ReplicaState.PENDING);
-            outcome = Failure.Outcome.UNKNOWN;
+        if (trySend(node, this::forwardRequest, this)) {
+            shard().recordEvent(Event.WRITE_FORWARDED);
+            tracer().recordRequest(Target.primary(node), "coordinate");
+            round = round.withState(Target.primary(node), ReplicaState.PENDING);
+            outcomeOnFailure = Failure.Outcome.UNKNOWN;
         } else {
-            round = round.with(Target.primary(node), ReplicaState.UNREACHABLE);
-            tryNext();
+            round = round.withState(Target.primary(node), ReplicaState.UNREACHABLE);
+            tryNextReplica();
         }
     }
 
     private void probeAll() {
         isProbing = true;
         for (NodeId node : List.copyOf(candidates)) {
-            probe(node, request.key(), isUp -> probed(node, isUp));
+            probe(node, request.key(), isUp -> onProbeResult(node, isUp));
         }
         if (isProbing) {
-            shard().happened(Event.FORWARD_PROBED);
-            after(Latencies.MAX_SILENCE_NANOS, this::onSlowReplies);
+            shard().recordEvent(Event.FORWARD_PROBED);
+            schedule(PeerLatencies.UNRESPONSIVE_AFTER_NANOS, this::onSlowReplies);
         }
     }
 
-    private void probed(NodeId node, boolean isUp) {
+    private void onProbeResult(NodeId node, boolean isUp) {
         if (!isProbing || !candidates.contains(node)) {
             return;
         }
         if (isUp) {
-            handTo(node);
+            forwardTo(node);
             return;
         }
         candidates.remove(node);
-        round = round.with(Target.primary(node), ReplicaState.UNREACHABLE);
+        round = round.withState(Target.primary(node), ReplicaState.UNREACHABLE);
         if (candidates.isEmpty()) {
             isProbing = false;
-            tryNext();
+            tryNextReplica();
         }
     }
 
     /** Replicas that are merely slow are waited for: they know what a delete is to replace. */
     private void onSlowReplies() {
-        boolean isSlow = candidates.stream().anyMatch(shard()::isInReach);
-        if (isProbing && (isSlow || !standIn())) {
-            after(Latencies.MAX_SILENCE_NANOS, this::onSlowReplies);
+        boolean hasResponsiveCandidate = candidates.stream().anyMatch(shard()::isResponsive);
+        if (isProbing && (hasResponsiveCandidate || !tryCoordinateAsFallback())) {
+            schedule(PeerLatencies.UNRESPONSIVE_AFTER_NANOS, this::onSlowReplies);
         }
     }
 
     /** No replica has the write: this node coordinates it where it may; false where not. */
-    private boolean standIn() {
+    private boolean tryCoordinateAsFallback() {
         // The proof for folding cannot tell when the running total in a hint has ended.
-        boolean mayStandIn =
+        boolean canCoordinate =
                 !hasEnded()
                         && request.action() instanceof KeyWrite.Store
-                        && coordinator.mayStandIn(request.key(), terms);
-        if (mayStandIn) {
-            end();
-            coordinator.standIn(request.within(remainingNanos()), terms, listener());
+                        && coordinator.canCoordinateAsFallback(request.key(), quorum);
+        if (canCoordinate) {
+            endWithoutResult();
+            coordinator.coordinateAsFallback(
+                    request.withTimeout(remainingNanos()), quorum, listener());
         }
-        return mayStandIn;
+        return canCoordinate;
     }
 
-    private WriteRequest.ForwardWrite forwarded(long id) {
+    private WriteRequest.ForwardWrite forwardRequest(long id) {
         return new WriteRequest.ForwardWrite(
                 id,
                 shard().epoch(),
                 request.key(),
-                request.seen(),
-                request.latestMillis(),
+                request.context(),
+                request.latestWriteMillis(),
                 request.action(),
-                terms,
+                quorum,
                 remainingMillis(),
                 request.trace() != null);
     }
 
     @Override
-    public void answered(NodeId from, PeerReply.Forwarded reply) {
-        tracer().heard(from, ReplicaState.OK);
+    public void onReply(NodeId from, PeerReply.ForwardReply reply) {
+        tracer().recordReply(from, ReplicaState.OK);
         finish(reply.outcome());
     }
 
     @Override
-    public void rejected(NodeId from, PeerReply.Refused rejected) {
-        tracer().heard(from, rejected.reason().state());
-        switch (rejected.reason()) {
-            case OTHER_EPOCH -> rejectedByRing(shard().isToCome(from, rejected));
-            case STORAGE_FAILED -> failed(from, ReplicaState.FAILED);
-            default -> passOn(from, rejected.reason());
+    public void onRejected(NodeId from, PeerReply.Refused rejection) {
+        tracer().recordReply(from, rejection.reason().toReplicaState());
+        switch (rejection.reason()) {
+            case OTHER_EPOCH -> onEpochMismatch(shard().fetchRingIfNewer(from, rejection));
+            case STORAGE_FAILED -> onFailed(from, ReplicaState.FAILED);
+            default -> skipReplica(from, rejection.reason());
         }
     }
 
     /** The node did nothing: the write finds its way again by the ring that holds there. */
-    private void rejectedByRing(boolean isToCome) {
-        shard().happened(Event.FORWARD_TRIED_NEXT);
-        outcome = Failure.Outcome.NOTHING_DONE;
-        isRingToCome = isToCome;
-        if (!isToCome) {
+    private void onEpochMismatch(boolean peerHasNewerRing) {
+        shard().recordEvent(Event.FORWARD_TRIED_NEXT);
+        outcomeOnFailure = Failure.Outcome.NOTHING_DONE;
+        isAwaitingNewerRing = peerHasNewerRing;
+        if (!peerHasNewerRing) {
             restart();
         }
     }
 
     @Override
-    protected void ringChanged() {
-        if (isRingToCome) {
+    protected void onRingChanged() {
+        if (isAwaitingNewerRing) {
             restart();
         }
     }
 
     private void restart() {
-        end();
-        coordinator.put(request.within(remainingNanos()), terms, listener());
+        endWithoutResult();
+        coordinator.put(request.withTimeout(remainingNanos()), quorum, listener());
     }
 
     /** Surely nothing was done there: another one may coordinate it. */
-    private void passOn(NodeId from, PeerReply.Reason reason) {
-        shard().happened(Event.FORWARD_TRIED_NEXT);
-        outcome = Failure.Outcome.NOTHING_DONE;
-        round = round.with(Target.primary(from), reason.state());
-        tryNext();
+    private void skipReplica(NodeId from, PeerReply.Reason reason) {
+        shard().recordEvent(Event.FORWARD_TRIED_NEXT);
+        outcomeOnFailure = Failure.Outcome.NOTHING_DONE;
+        round = round.withState(Target.primary(from), reason.toReplicaState());
+        tryNextReplica();
     }
 
     @Override
-    public void failed(NodeId to, ReplicaState state) {
-        round = round.with(Target.primary(to), state);
-        tracer().heard(to, state);
-        finish(round.notMet(Failure.Outcome.UNKNOWN));
+    public void onFailed(NodeId to, ReplicaState state) {
+        round = round.withState(Target.primary(to), state);
+        tracer().recordReply(to, state);
+        finish(round.quorumNotMet(Failure.Outcome.UNKNOWN));
     }
 
     @Override
-    protected void expired() {
-        shard().happened(Event.REQUEST_TIMED_OUT);
-        round = round.late();
-        finish(round.notMet(outcome));
+    protected void onDeadline() {
+        shard().recordEvent(Event.REQUEST_TIMED_OUT);
+        round = round.markPendingTimedOut();
+        finish(round.quorumNotMet(outcomeOnFailure));
     }
 }

@@ -42,127 +42,127 @@ import org.jspecify.annotations.Nullable;
 public final class ListOperation<R extends PeerReply> extends Operation<ListOutcome> {
 
     /** The least keys that are asked of a partition at once. */
-    private static final int MIN_PAGE = 8;
+    private static final int MIN_PAGE_KEYS = 8;
 
     /** How often it is looked whether a replica that owes a page has fallen silent. */
-    private static final long LOOK_NANOS = 100_000_000;
+    private static final long POLL_INTERVAL_NANOS = 100_000_000;
 
     private static final Comparator<Listed.Entry> ORDER =
             Comparator.comparing(Listed.Entry::key, Arrays::compareUnsigned)
                     .thenComparing(Listed.Entry::ballot, Comparator.reverseOrder());
 
     private final ListRequest request;
-    private final ListingSource<R> keySpace;
+    private final ListingSource<R> source;
     private final List<PartitionId> partitions;
     private final int pageLimit;
-    private final List<byte[]> listed = new ArrayList<>();
-    private final PriorityQueue<Stream> heads =
+    private final List<byte[]> listedKeys = new ArrayList<>();
+    private final PriorityQueue<ReplicaKeyStream> mergeQueue =
             new PriorityQueue<>(Comparator.comparing(stream -> stream.page.getFirst(), ORDER));
-    private byte @Nullable [] passed;
-    private List<Stream> streams = List.of();
-    private int openings;
-    private int empty;
+    private byte @Nullable [] lastMergedKey;
+    private List<ReplicaKeyStream> streams = List.of();
+    private int currentGeneration;
+    private int streamsAwaitingPage;
 
     /**
-     * @param keySpace to which the keys belong
+     * @param source to which the keys belong
      */
     public ListOperation(
             ShardContext shard,
             ListRequest request,
-            ListingSource<R> keySpace,
+            ListingSource<R> source,
             Consumer<ListOutcome> listener) {
         super(shard, request.timeoutNanos(), listener);
         this.request = request;
-        this.keySpace = keySpace;
-        this.passed = request.after();
-        Partitioner partitioner = shard.rings().reads().partitioner();
+        this.source = source;
+        this.lastMergedKey = request.after();
+        Partitioner partitioner = shard.rings().readRing().partitioner();
         this.partitions =
-                Key.namesCollection(request.bucket(), request.prefix())
+                Key.isWithinOneCollection(request.bucket(), request.prefix())
                         ? List.of(partitioner.of(Key.of(request.bucket(), request.prefix())))
                         : partitioner.all();
-        int share = 2 * request.limit() / partitions.size();
-        this.pageLimit = Math.min(request.limit() + 1, MIN_PAGE + share);
+        int keysPerPartition = 2 * request.limit() / partitions.size();
+        this.pageLimit = Math.min(request.limit() + 1, MIN_PAGE_KEYS + keysPerPartition);
     }
 
     /** A partition's replicas that can still be queried, and the results so far. */
-    private static final class Replicas {
+    private static final class PartitionReplicas {
         private final PartitionId partition;
-        private final Deque<NodeId> leftToAsk;
+        private final Deque<NodeId> candidates;
         private Round round;
 
-        Replicas(PartitionId partition, Deque<NodeId> leftToAsk, Round round) {
+        PartitionReplicas(PartitionId partition, Deque<NodeId> candidates, Round round) {
             this.partition = partition;
-            this.leftToAsk = leftToAsk;
+            this.candidates = candidates;
             this.round = round;
         }
 
-        void report(NodeId node, ReplicaState state) {
-            round = round.with(Target.primary(node), state);
+        void recordState(NodeId node, ReplicaState state) {
+            round = round.withState(Target.primary(node), state);
         }
     }
 
     /** One replica's remaining keys of a partition, with one page buffered. */
-    private final class Stream implements PendingCalls.Asker<R> {
-        private final Replicas replicas;
-        private final int opening = openings;
+    private final class ReplicaKeyStream implements PendingCalls.ReplyHandler<R> {
+        private final PartitionReplicas replicas;
+        private final int generation = currentGeneration;
         private final Deque<Listed.Entry> page = new ArrayDeque<>();
         private @Nullable NodeId replica;
-        private ReplicaState stateIfLate = ReplicaState.TIMEOUT;
+        private ReplicaState stateOnTimeout = ReplicaState.TIMEOUT;
         private byte @Nullable [] resumeAfter;
         private int limit = pageLimit;
         private boolean exhausted;
 
-        Stream(Replicas replicas, byte @Nullable [] after) {
+        ReplicaKeyStream(PartitionReplicas replicas, byte @Nullable [] after) {
             this.replicas = replicas;
             this.resumeAfter = after;
         }
 
         /** Whether the listing has begun again by another ring since this stream was opened. */
         private boolean isStale() {
-            return opening != openings;
+            return generation != currentGeneration;
         }
 
         void fetch() {
             while (!hasEnded()) {
-                NodeId asked = replica == null ? replicas.leftToAsk.poll() : replica;
-                if (asked == null) {
-                    finish(notMet(replicas));
+                NodeId node = replica == null ? replicas.candidates.poll() : replica;
+                if (node == null) {
+                    finish(quorumNotMet(replicas));
                     return;
                 }
-                replica = asked;
-                stateIfLate = ReplicaState.TIMEOUT;
-                if (ask(asked, this::query, this)) {
+                replica = node;
+                stateOnTimeout = ReplicaState.TIMEOUT;
+                if (trySend(node, this::pageRequest, this)) {
                     return;
                 }
-                lose(asked, ReplicaState.UNREACHABLE);
+                abandonReplica(node, ReplicaState.UNREACHABLE);
             }
         }
 
-        private boolean owesPage() {
+        private boolean isAwaitingPage() {
             return page.isEmpty() && !exhausted;
         }
 
         /** Tells how its replica has fared; one that owes a page is left open. */
-        void report() {
-            NodeId asked = replica;
-            if (asked != null && !owesPage()) {
-                replicas.report(asked, ReplicaState.OK);
+        void recordOkUnlessWaiting() {
+            NodeId node = replica;
+            if (node != null && !isAwaitingPage()) {
+                replicas.recordState(node, ReplicaState.OK);
             }
         }
 
         /** Asks the next replica in the place of one that has fallen silent. */
-        void passOverSilent() {
-            NodeId asked = replica;
-            if (asked != null
-                    && owesPage()
-                    && !replicas.leftToAsk.isEmpty()
-                    && !shard().isInReach(asked)) {
-                failed(asked, ReplicaState.UNREACHABLE);
+        void failOverIfUnresponsive() {
+            NodeId node = replica;
+            if (node != null
+                    && isAwaitingPage()
+                    && !replicas.candidates.isEmpty()
+                    && !shard().isResponsive(node)) {
+                onFailed(node, ReplicaState.UNREACHABLE);
             }
         }
 
-        private PeerRequest<R> query(long id) {
-            return keySpace.query(
+        private PeerRequest<R> pageRequest(long id) {
+            return source.pageRequest(
                     new PeerRequest.ListKeys(
                             id,
                             shard().epoch(),
@@ -174,68 +174,69 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         }
 
         @Override
-        public void rejected(NodeId from, PeerReply.Refused rejected) {
-            if (shard().isToCome(from, rejected)) {
+        public void onRejected(NodeId from, PeerReply.Refused rejection) {
+            if (shard().fetchRingIfNewer(from, rejection)) {
                 return;
             }
-            if (keySpace.mayPass(rejected.reason())) {
-                stateIfLate = rejected.reason().state();
-                after(OVERLOAD_PAUSE_NANOS, () -> postpone(from));
+            if (source.isRetryable(rejection.reason())) {
+                stateOnTimeout = rejection.reason().toReplicaState();
+                schedule(OVERLOAD_PAUSE_NANOS, () -> retryReplicaLast(from));
             } else {
-                failed(from, ReplicaState.FAILED);
+                onFailed(from, ReplicaState.FAILED);
             }
         }
 
         /** The others come first, since one whose disk has failed says the same permanently. */
-        private void postpone(NodeId rejecting) {
-            if (!isStale() && rejecting.equals(replica)) {
-                lose(rejecting, stateIfLate);
-                replicas.leftToAsk.add(rejecting);
+        private void retryReplicaLast(NodeId node) {
+            if (!isStale() && node.equals(replica)) {
+                abandonReplica(node, stateOnTimeout);
+                replicas.candidates.add(node);
                 fetch();
             }
         }
 
         @Override
-        public void answered(NodeId from, R reply) {
+        public void onReply(NodeId from, R reply) {
             if (isStale() || !from.equals(replica)) {
                 return;
             }
-            ListingSource.Page next = keySpace.page(reply);
-            if (next == null) {
-                failed(from, ReplicaState.UNVERIFIED);
+            ListingSource.Page nextPage = source.toPage(reply);
+            if (nextPage == null) {
+                onFailed(from, ReplicaState.UNVERIFIED);
                 return;
             }
-            page.addAll(next.entries());
-            resumeAfter = next.resumeAfter();
+            page.addAll(nextPage.entries());
+            resumeAfter = nextPage.resumeAfter();
             // Many keys in a row may be deleted, and would be gone through in small steps.
-            boolean isBarren = !page.isEmpty() && page.stream().noneMatch(Listed.Entry::isPresent);
+            boolean hasOnlyDeletedKeys =
+                    !page.isEmpty() && page.stream().noneMatch(Listed.Entry::isPresent);
             // A collection puts a long run of consecutive keys into one stream.
-            boolean grows = isBarren || Key.hasCollections(request.bucket());
-            int most = isBarren ? ListRequest.MAX_LIMIT : request.limit() + 1;
-            limit = grows ? Math.min(2 * limit, most) : pageLimit;
+            boolean shouldGrowPage = hasOnlyDeletedKeys || Key.hasCollections(request.bucket());
+            int maxLimit = hasOnlyDeletedKeys ? ListRequest.MAX_LIMIT : request.limit() + 1;
+            limit = shouldGrowPage ? Math.min(2 * limit, maxLimit) : pageLimit;
             exhausted = resumeAfter == null;
             if (page.isEmpty() && !exhausted) {
                 fetch();
                 return;
             }
-            empty--;
+            streamsAwaitingPage--;
             if (!page.isEmpty()) {
-                heads.add(this);
+                mergeQueue.add(this);
             }
-            mergeOn();
+            mergeStreams();
         }
 
         @Override
-        public void failed(NodeId to, ReplicaState state) {
+        public void onFailed(NodeId to, ReplicaState state) {
             if (!isStale() && to.equals(replica)) {
-                shard().happened(Event.LISTING_TRIED_NEXT);
-                lose(to, state);
+                shard().recordEvent(Event.LISTING_TRIED_NEXT);
+                abandonReplica(to, state);
                 fetch();
             }
         }
 
-        private void lose(NodeId node, ReplicaState state) {
-            replicas.report(node, state);
+        private void abandonReplica(NodeId node, ReplicaState state) {
+            replicas.recordState(node, state);
             replica = null;
         }
     }
@@ -243,89 +244,92 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     /** Begins. */
     public void start() {
         armDeadline();
-        open();
-        after(LOOK_NANOS, this::look);
+        openStreams();
+        schedule(POLL_INTERVAL_NANOS, this::pollForUnresponsiveReplicas);
     }
 
-    private void look() {
-        streams.forEach(Stream::passOverSilent);
-        after(LOOK_NANOS, this::look);
+    private void pollForUnresponsiveReplicas() {
+        streams.forEach(ReplicaKeyStream::failOverIfUnresponsive);
+        schedule(POLL_INTERVAL_NANOS, this::pollForUnresponsiveReplicas);
     }
 
     /** Begins again after what is decided: a replica of before may have dropped its keys. */
     @Override
-    protected void ringChanged() {
-        open();
+    protected void onRingChanged() {
+        openStreams();
     }
 
-    private void open() {
-        openings++;
-        QuorumSpec terms = keySpace.terms();
-        List<Stream> opened = new ArrayList<>();
+    private void openStreams() {
+        currentGeneration++;
+        QuorumSpec quorum = source.quorum();
+        List<ReplicaKeyStream> opened = new ArrayList<>();
         for (PartitionId partition : partitions) {
-            for (PreferenceList list : keySpace.lists(partition)) {
-                Replicas replicas =
-                        new Replicas(
+            for (PreferenceList list : source.preferenceLists(partition)) {
+                PartitionReplicas replicas =
+                        new PartitionReplicas(
                                 partition,
-                                new ArrayDeque<>(shard().inOrderOfAsking(list.primaries())),
-                                Round.of(List.of(list), terms));
-                for (int i = 0; i < terms.among(list.n()).required(); i++) {
-                    opened.add(new Stream(replicas, passed));
+                                new ArrayDeque<>(shard().rankByLatency(list.primaries())),
+                                Round.of(List.of(list), quorum));
+                for (int i = 0; i < quorum.resolve(list.n()).required(); i++) {
+                    opened.add(new ReplicaKeyStream(replicas, lastMergedKey));
                 }
             }
         }
-        heads.clear();
-        empty = opened.size();
+        mergeQueue.clear();
+        streamsAwaitingPage = opened.size();
         streams = opened;
-        opened.forEach(Stream::fetch);
+        opened.forEach(ReplicaKeyStream::fetch);
     }
 
     /**
      * Takes the least key of all as long as every stream shows its next one, until there is one
      * more than is wanted. A key that several replicas hold is judged once, by the first of them.
      */
-    private void mergeOn() {
-        while (empty == 0 && !hasEnded()) {
-            Stream least = heads.poll();
-            if (least == null) {
-                finish(new ListOutcome.Listed(List.copyOf(listed), null));
+    private void mergeStreams() {
+        while (streamsAwaitingPage == 0 && !hasEnded()) {
+            ReplicaKeyStream smallest = mergeQueue.poll();
+            if (smallest == null) {
+                finish(new ListOutcome.Listed(List.copyOf(listedKeys), null));
                 return;
             }
-            Listed.Entry entry = least.page.removeFirst();
-            boolean isListed = entry.isPresent() && !Arrays.equals(entry.key(), passed);
-            if (isListed && listed.size() == request.limit()) {
-                finish(new ListOutcome.Listed(List.copyOf(listed), listed.getLast()));
+            Listed.Entry entry = smallest.page.removeFirst();
+            boolean isListed = entry.isPresent() && !Arrays.equals(entry.key(), lastMergedKey);
+            if (isListed && listedKeys.size() == request.limit()) {
+                finish(new ListOutcome.Listed(List.copyOf(listedKeys), listedKeys.getLast()));
                 return;
             }
-            passed = entry.key();
+            lastMergedKey = entry.key();
             if (isListed) {
-                listed.add(passed);
+                listedKeys.add(lastMergedKey);
             }
-            if (!least.page.isEmpty()) {
-                heads.add(least);
-            } else if (!least.exhausted) {
-                empty++;
-                least.fetch();
+            if (!smallest.page.isEmpty()) {
+                mergeQueue.add(smallest);
+            } else if (!smallest.exhausted) {
+                streamsAwaitingPage++;
+                smallest.fetch();
             }
         }
     }
 
     /** Of a partition of which too few replicas are left to ask, or the time is up. */
-    private Failure notMet(Replicas replicas) {
-        streams.stream().filter(stream -> stream.replicas.equals(replicas)).forEach(Stream::report);
-        return replicas.round.notMet(Failure.Outcome.NOTHING_DONE);
+    private Failure quorumNotMet(PartitionReplicas replicas) {
+        streams.stream()
+                .filter(stream -> stream.replicas.equals(replicas))
+                .forEach(ReplicaKeyStream::recordOkUnlessWaiting);
+        return replicas.round.quorumNotMet(Failure.Outcome.NOTHING_DONE);
     }
 
     @Override
-    protected void expired() {
-        shard().happened(Event.REQUEST_TIMED_OUT);
-        Stream late = streams.stream().filter(Stream::owesPage).findFirst().orElseThrow();
-        for (Stream stream : streams) {
-            NodeId asked = stream.replica;
-            if (asked != null && stream.owesPage()) {
-                stream.lose(asked, stream.stateIfLate);
+    protected void onDeadline() {
+        shard().recordEvent(Event.REQUEST_TIMED_OUT);
+        ReplicaKeyStream timedOut =
+                streams.stream().filter(ReplicaKeyStream::isAwaitingPage).findFirst().orElseThrow();
+        for (ReplicaKeyStream stream : streams) {
+            NodeId node = stream.replica;
+            if (node != null && stream.isAwaitingPage()) {
+                stream.abandonReplica(node, stream.stateOnTimeout);
             }
         }
-        finish(notMet(late.replicas));
+        finish(quorumNotMet(timedOut.replicas));
     }
 }

@@ -18,19 +18,19 @@ import org.jspecify.annotations.Nullable;
 public interface ListingSource<R extends PeerReply> {
 
     /** How many replicas by each list must have their say. */
-    QuorumSpec terms();
+    QuorumSpec quorum();
 
     /** The preference lists by which a partition is listed now. */
-    List<PreferenceList> lists(PartitionId partition);
+    List<PreferenceList> preferenceLists(PartitionId partition);
 
     /** Asks a replica for its next keys. */
-    PeerRequest<R> query(PeerRequest.ListKeys keys);
+    PeerRequest<R> pageRequest(PeerRequest.ListKeys keys);
 
     /** What a replica's answer comes to, or null where it may not count. */
-    @Nullable Page page(R reply);
+    @Nullable Page toPage(R reply);
 
     /** Whether one who rejects so may serve the same request in a moment. */
-    boolean mayPass(PeerReply.Reason rejection);
+    boolean isRetryable(PeerReply.Reason rejection);
 
     /**
      * The next keys of a replica, in byte order.

@@ -17,14 +17,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills one page of a range read. It takes the values on which a {@link RangeQuorum} agrees, and
- * reads every other key alone. Those reads handle write-back, repair, intents and corruption.
+ * Fills one page of a range read. It takes the values on which a {@link RangeQuorumRead} agrees,
+ * and reads every other key alone. Those reads handle write-back, repair, intents and corruption.
  *
  * <p>It needs no timer, because it always waits for an operation that has the same deadline.
  */
 public final class RangeOperation extends Operation<RangeOutcome> {
 
-    private static final int MAX_SINGLE_READS = 16;
+    private static final int MAX_CONCURRENT_KEY_READS = 16;
 
     /** Keys and tombstones fill a replica's page too, however few bytes of values are wanted. */
     private static final int MIN_FETCH_BYTES = 64 << 10;
@@ -32,19 +32,19 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     private final RangeRequest request;
     private final RangeSource source;
     private final List<RangeOutcome.Entry> entries = new ArrayList<>();
-    private final Deque<Pending> pending = new ArrayDeque<>();
+    private final Deque<PendingKey> pending = new ArrayDeque<>();
     private boolean hasMore;
     private long pageBytes;
     private long fetchedBytes;
-    private int deleted;
-    private int reading;
+    private int deletedKeyCount;
+    private int pendingReads;
 
     /** A fetched key, and its result once that is known. */
-    private static final class Pending {
+    private static final class PendingKey {
         private final Key key;
         private RangeOutcome.@Nullable Entry entry;
 
-        Pending(Key key) {
+        PendingKey(Key key) {
             this.key = key;
         }
     }
@@ -60,89 +60,95 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     }
 
     public void start() {
-        fetch(request.keys());
+        fetch(request.keyRange());
     }
 
     private void fetch(KeyRange keys) {
         // Pages double in a run of deleted keys.
-        int rows = Math.min(request.limit() - entries.size() + deleted, RangeFetch.MAX_ROWS);
+        int rows =
+                Math.min(request.limit() - entries.size() + deletedKeyCount, RangeFetch.MAX_ROWS);
         int bytes =
                 Math.clamp(
                         2 * (request.maxBytes() - pageBytes),
                         MIN_FETCH_BYTES,
                         RangeFetch.MAX_BYTES);
         RangeRequest page = new RangeRequest(keys, rows, bytes, null, remainingNanos());
-        new RangeQuorum(shard(), source, page, this::fetched, this::finish).start();
+        new RangeQuorumRead(shard(), source, page, this::onPageFetched, this::finish).start();
     }
 
-    private void fetched(RangeQuorum.Compared page) {
+    private void onPageFetched(RangeQuorumRead.ComparedPage page) {
         hasMore = page.hasMore();
-        for (RangeQuorum.Candidate candidate : page.candidates()) {
-            Pending next = new Pending(candidate.key());
-            RangeRow row = candidate.agreed();
-            resolve(next, row == null ? null : source.agreed(next.key, row, page.quorum()));
+        for (RangeQuorumRead.Candidate candidate : page.candidates()) {
+            PendingKey next = new PendingKey(candidate.key());
+            RangeRow row = candidate.unanimousRow();
+            resolve(
+                    next,
+                    row == null ? null : source.resolveUnanimous(next.key, row, page.receipt()));
             pending.add(next);
         }
-        proceed();
+        fillPage();
     }
 
-    private void resolve(Pending key, RangeOutcome.@Nullable Entry entry) {
-        key.entry = entry;
+    private void resolve(PendingKey pendingKey, RangeOutcome.@Nullable Entry entry) {
+        pendingKey.entry = entry;
         fetchedBytes += entry == null ? 0 : entry.sizeBytes();
     }
 
-    private void proceed() {
-        hold(fetchedBytes);
-        byte[] last = null;
+    private void fillPage() {
+        reserveMemory(fetchedBytes);
+        byte[] lastKey = null;
         while (!pending.isEmpty() && !isFull()) {
             RangeOutcome.Entry entry = pending.getFirst().entry;
             if (entry == null) {
                 break;
             }
-            last = pending.remove().key.bytes();
+            lastKey = pending.remove().key.bytes();
             if (entry.isLive()) {
                 entries.add(entry);
                 pageBytes += entry.sizeBytes();
             } else {
-                deleted++;
+                deletedKeyCount++;
             }
         }
         if (pending.isEmpty() && !hasMore) {
             finish(new RangeOutcome.Page(entries, null));
-        } else if (last != null && (isFull() || remainingNanos() < request.timeoutNanos() / 2)) {
+        } else if (lastKey != null && (isFull() || remainingNanos() < request.timeoutNanos() / 2)) {
             // A short page makes progress where a full one would time out on every attempt.
-            finish(new RangeOutcome.Page(entries, last));
+            finish(new RangeOutcome.Page(entries, lastKey));
         } else if (pending.isEmpty()) {
-            fetch(request.keys().after(Objects.requireNonNull(last)));
+            fetch(request.keyRange().after(Objects.requireNonNull(lastKey)));
         } else {
-            readAlone();
+            readUnresolvedKeys();
         }
     }
 
     private boolean isFull() {
         return entries.size() == request.limit()
                 || pageBytes >= request.maxBytes()
-                || deleted == RangeRequest.MAX_DELETED;
+                || deletedKeyCount == RangeRequest.MAX_DELETED_KEYS_PER_PAGE;
     }
 
-    private void readAlone() {
-        List<Pending> batch =
-                pending.stream().filter(one -> one.entry == null).limit(MAX_SINGLE_READS).toList();
-        reading = batch.size();
-        for (Pending one : batch) {
-            Consumer<RangeOutcome.Entry> read =
+    private void readUnresolvedKeys() {
+        List<PendingKey> batch =
+                pending.stream()
+                        .filter(pendingKey -> pendingKey.entry == null)
+                        .limit(MAX_CONCURRENT_KEY_READS)
+                        .toList();
+        pendingReads = batch.size();
+        for (PendingKey pendingKey : batch) {
+            Consumer<RangeOutcome.Entry> onEntry =
                     entry -> {
-                        resolve(one, entry);
-                        if (--reading == 0) {
-                            proceed();
+                        resolve(pendingKey, entry);
+                        if (--pendingReads == 0) {
+                            fillPage();
                         }
                     };
-            source.read(one.key, Math.max(1, remainingNanos()), read, this::finish);
+            source.read(pendingKey.key, Math.max(1, remainingNanos()), onEntry, this::finish);
         }
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         throw new IllegalStateException("a range read sets no timer");
     }
 }

@@ -21,13 +21,13 @@ public interface RangeSource {
     boolean needsLease();
 
     /** How many replicas of each list must respond. */
-    QuorumSpec terms();
+    QuorumSpec quorum();
 
     /** The preference lists that a read of one key would use now. */
-    List<PreferenceList> lists(PartitionId partition);
+    List<PreferenceList> preferenceLists(PartitionId partition);
 
     /** The result for a key on which a quorum agrees, or null if it must still be read alone. */
-    RangeOutcome.@Nullable Entry agreed(Key key, RangeRow row, QuorumReceipt quorum);
+    RangeOutcome.@Nullable Entry resolveUnanimous(Key key, RangeRow row, QuorumReceipt receipt);
 
     /** Reads one key. Either listener may be called before this returns. */
     void read(

@@ -9,8 +9,8 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Latencies;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -18,7 +18,7 @@ import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
@@ -39,16 +39,16 @@ import org.jspecify.annotations.Nullable;
  * response.
  */
 final class ReadOperation extends Operation<ReadOutcome>
-        implements PendingCalls.Asker<PeerReply.ReadReply> {
+        implements PendingCalls.ReplyHandler<PeerReply.ReadReply> {
 
     private final Replica replica;
     private final GetRequest request;
-    private final QuorumSpec terms;
-    private final List<NodeId> order;
-    private final Replies replies = new Replies();
+    private final QuorumSpec quorum;
+    private final List<NodeId> rankedPrimaries;
+    private final ReadReplies replies = new ReadReplies();
     private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
     private Round round;
-    private int wanted;
+    private int wantedReplies;
     private Stage stage = Stage.GATHERING;
 
     /** The stage of the read. */
@@ -56,48 +56,50 @@ final class ReadOperation extends Operation<ReadOutcome>
         GATHERING,
         WRITING_BACK,
         /** The client has its answer, and replies still to come count for repair. */
-        ANSWERED
+        RESPONDED
     }
 
     /**
      * @param replica this node's own
-     * @param terms how many primaries the key has for it, and how many must answer
+     * @param quorum how many primaries the key has for it, and how many must answer
      */
     ReadOperation(
             ShardContext shard,
             Replica replica,
             GetRequest request,
-            QuorumSpec terms,
+            QuorumSpec quorum,
             Consumer<ReadOutcome> listener) {
         super(shard, request.timeoutNanos(), request.trace(), listener);
         this.replica = replica;
         this.request = request;
-        this.terms = terms;
-        PreferenceList list = shard.rings().replicas(request.key(), terms.n());
-        this.round = Round.of(List.of(list), terms);
-        this.order = shard.inOrderOfAsking(round.primaries());
-        this.wanted = round.quorum().required();
+        this.quorum = quorum;
+        PreferenceList list = shard.rings().readPreferenceList(request.key(), quorum.n());
+        this.round = Round.of(List.of(list), quorum);
+        this.rankedPrimaries = shard.rankByLatency(round.primaries());
+        this.wantedReplies = round.quorum().required();
     }
 
     void start() {
-        proceed();
+        advance();
         if (!hasEnded()) {
             armDeadline();
-            armHedge();
-            if (terms.isSloppy()) {
-                after(Latencies.waitNanos(request.timeoutNanos()), this::onSlowReplies);
+            scheduleHedge();
+            if (quorum.isSloppy()) {
+                schedule(
+                        PeerLatencies.fallbackDelayNanos(request.timeoutNanos()),
+                        this::onSlowReplies);
             }
         }
     }
 
     /** Begins again by the ring in force, with the time that is left. */
     @Override
-    protected void ringChanged() {
-        if (stage != Stage.ANSWERED) {
-            shard().happened(Event.REPLANNED);
-            end();
-            GetRequest rest = request.within(remainingNanos());
-            new ReadOperation(shard(), replica, rest, terms, listener()).start();
+    protected void onRingChanged() {
+        if (stage != Stage.RESPONDED) {
+            shard().recordEvent(Event.REPLANNED);
+            endWithoutResult();
+            GetRequest retry = request.withTimeout(remainingNanos());
+            new ReadOperation(shard(), replica, retry, quorum, listener()).start();
         }
     }
 
@@ -105,13 +107,14 @@ final class ReadOperation extends Operation<ReadOutcome>
      * Asks until as many answers as are wanted are here or on their way; all, where it goes by
      * several N.
      */
-    private void askOn() {
-        while (stage == Stage.GATHERING && (round.isJoint() || round.expected() < wanted)) {
-            Target next = next();
-            if (next == null) {
+    private void sendReads() {
+        while (stage == Stage.GATHERING
+                && (round.isJointQuorum() || round.receivedOrPendingCount() < wantedReplies)) {
+            Target target = nextTarget();
+            if (target == null) {
                 return;
             }
-            ask(next);
+            sendRead(target);
         }
     }
 
@@ -119,57 +122,57 @@ final class ReadOperation extends Operation<ReadOutcome>
      * A primary; then a fallback for one that is out of reach, silent or has failed; in the end
      * even a primary out of reach. Null where all have been asked.
      */
-    private @Nullable Target next() {
-        for (NodeId primary : order) {
-            boolean mayAsk = !terms.isSloppy() || shard().isInReach(primary);
-            if (mayAsk && !round.wasAsked(primary)) {
+    private @Nullable Target nextTarget() {
+        for (NodeId primary : rankedPrimaries) {
+            boolean isEligible = !quorum.isSloppy() || shard().isResponsive(primary);
+            if (isEligible && !round.wasContacted(primary)) {
                 return Target.primary(primary);
             }
         }
-        for (NodeId primary : round.deserted()) {
-            Target standIn = round.standInFor(primary, shard()::isInReach);
-            if (standIn != null) {
-                return standIn;
+        for (NodeId primary : round.primariesNeedingFallback()) {
+            Target fallback = round.nextFallbackFor(primary, shard()::isResponsive);
+            if (fallback != null) {
+                return fallback;
             }
         }
-        for (NodeId primary : order) {
-            if (!round.wasAsked(primary)) {
+        for (NodeId primary : rankedPrimaries) {
+            if (!round.wasContacted(primary)) {
                 return Target.primary(primary);
             }
         }
         return null;
     }
 
-    private void ask(Target target) {
+    private void sendRead(Target target) {
         NodeId node = target.node();
-        tracer().asked(target, "read");
-        round = round.with(target, ReplicaState.PENDING);
+        tracer().recordRequest(target, "read");
+        round = round.withState(target, ReplicaState.PENDING);
         if (node.equals(shard().self())) {
-            replica.read(query(0, target), this::takeOwn);
-        } else if (!ask(node, id -> query(id, target), this)) {
-            note(node, ReplicaState.UNREACHABLE);
+            replica.read(readRequest(0, target), this::onLocalReply);
+        } else if (!trySend(node, id -> readRequest(id, target), this)) {
+            recordState(node, ReplicaState.UNREACHABLE);
         }
         if (!target.isPrimary()) {
-            shard().happened(Event.READ_FELL_BACK);
+            shard().recordEvent(Event.READ_FELL_BACK);
         }
     }
 
-    private PeerRequest.Read query(long id, Target target) {
+    private PeerRequest.Read readRequest(long id, Target target) {
         return new PeerRequest.Read(
                 id,
                 shard().epoch(),
                 request.key(),
-                round.copies(),
+                round.maxReplicaCount(),
                 round.quorum().required(),
                 !target.isPrimary(),
-                replies.known(request.key()));
+                replies.knownDigest(request.key()));
     }
 
-    private void armHedge() {
-        NodeId slowest = order.getFirst();
-        for (NodeId primary : order) {
-            if (!round.wasAsked(primary)) {
-                after(shard().latencies().hedgeAfterNanos(slowest), this::hedge);
+    private void scheduleHedge() {
+        NodeId slowest = rankedPrimaries.getFirst();
+        for (NodeId primary : rankedPrimaries) {
+            if (!round.wasContacted(primary)) {
+                schedule(shard().latencies().hedgeAfterNanos(slowest), this::hedge);
                 return;
             }
             slowest = primary;
@@ -178,98 +181,100 @@ final class ReadOperation extends Operation<ReadOutcome>
 
     private void hedge() {
         if (stage == Stage.GATHERING) {
-            shard().happened(Event.READ_HEDGED);
-            tracer().noted(shard().self(), "hedge");
-            wanted++;
-            proceed();
-            armHedge();
+            shard().recordEvent(Event.READ_HEDGED);
+            tracer().recordAction(shard().self(), "hedge");
+            wantedReplies++;
+            advance();
+            scheduleHedge();
         }
     }
 
     /** Others are asked in the place of those that are silent, whose answers still count. */
     private void onSlowReplies() {
         if (stage == Stage.GATHERING) {
-            round = round.late();
-            proceedWhileGathering();
+            round = round.markPendingTimedOut();
+            pollWhileGathering();
         }
     }
 
     /** The failure detector does not announce that an awaited primary has become unreachable. */
-    private void proceedWhileGathering() {
+    private void pollWhileGathering() {
         if (stage == Stage.GATHERING) {
-            after(Latencies.waitNanos(request.timeoutNanos()), this::proceedWhileGathering);
-            proceed();
+            schedule(
+                    PeerLatencies.fallbackDelayNanos(request.timeoutNanos()),
+                    this::pollWhileGathering);
+            advance();
         }
     }
 
-    private void takeOwn(PeerReply.ReadReply held) {
+    private void onLocalReply(PeerReply.ReadReply reply) {
         if (!hasEnded()) {
-            answered(shard().self(), held);
+            onReply(shard().self(), reply);
         }
     }
 
     @Override
-    public void rejected(NodeId from, PeerReply.Refused rejected) {
-        if (!shard().isToCome(from, rejected)) {
-            failed(from, rejected.reason().state());
+    public void onRejected(NodeId from, PeerReply.Refused rejection) {
+        if (!shard().fetchRingIfNewer(from, rejection)) {
+            onFailed(from, rejection.reason().toReplicaState());
         }
     }
 
     @Override
-    public void answered(NodeId from, PeerReply.ReadReply held) {
-        if (held.isKnown() && replies.isEmpty()) {
-            failed(from, ReplicaState.FAILED);
+    public void onReply(NodeId from, PeerReply.ReadReply reply) {
+        if (reply.matchesDigest() && replies.isEmpty()) {
+            onFailed(from, ReplicaState.FAILED);
             return;
         }
-        boolean isFirst = stage == Stage.GATHERING && replies.isEmpty();
-        if (isFirst && !mayHold(held.record().siblings().heapBytes())) {
-            shard().happened(Event.REQUEST_SHED);
-            end(); // so that it waits for no other reply
-            answer(Failure.Overloaded.OVERLOADED);
+        boolean isFirstReply = stage == Stage.GATHERING && replies.isEmpty();
+        if (isFirstReply && !hasMemoryFor(reply.record().siblings().heapBytes())) {
+            shard().recordEvent(Event.REQUEST_SHED);
+            endWithoutResult(); // so that it waits for no other reply
+            respond(Failure.Overloaded.OVERLOADED);
             return;
         }
         try {
-            replies.add(round.targetOf(from), held);
-            hold(replies.merged().heapBytes());
+            replies.add(round.targetOf(from), reply);
+            reserveMemory(replies.merged().heapBytes());
         } catch (DivergedException _) {
-            shard().happened(Event.REPLICAS_DIVERGED);
-            failed(from, ReplicaState.FAILED);
+            shard().recordEvent(Event.REPLICAS_DIVERGED);
+            onFailed(from, ReplicaState.FAILED);
             return;
         }
-        if (!held.verified()) {
-            shard().happened(Event.REPLICA_UNVERIFIED);
-            shard().latencies().behind(from, shard().environment().nanos());
+        if (!reply.verified()) {
+            shard().recordEvent(Event.REPLICA_UNVERIFIED);
+            shard().latencies().markStale(from, shard().environment().nanos());
         }
         if (!round.targetOf(from).isPrimary()
-                && !held.isKnown()
-                && held.record().siblings().context().isEmpty()) {
+                && !reply.matchesDigest()
+                && reply.record().siblings().context().isEmpty()) {
             emptyFallbacks.add(from);
         }
-        note(from, held.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
-        proceed();
+        recordState(from, reply.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
+        advance();
     }
 
     @Override
-    public void failed(NodeId to, ReplicaState state) {
-        note(to, state);
-        proceed();
+    public void onFailed(NodeId to, ReplicaState state) {
+        recordState(to, state);
+        advance();
     }
 
-    private void note(NodeId node, ReplicaState state) {
-        round = round.with(node, state);
-        tracer().heard(node, state);
+    private void recordState(NodeId node, ReplicaState state) {
+        round = round.withState(node, state);
+        tracer().recordReply(node, state);
     }
 
-    private void proceed() {
+    private void advance() {
         if (stage == Stage.GATHERING) {
-            if (lacksContext() && wanted < round.quorum().n()) {
-                shard().happened(Event.READ_WAITED_FOR_CONTEXT);
-                wanted = round.quorum().n();
+            if (isClientContextUncovered() && wantedReplies < round.quorum().n()) {
+                shard().recordEvent(Event.READ_WAITED_FOR_CONTEXT);
+                wantedReplies = round.quorum().n();
             }
-            askOn();
+            sendReads();
             for (NodeId primary : awaitedPrimaries()) {
-                if (stage == Stage.GATHERING && !round.wasAsked(primary)) {
-                    ask(Target.primary(primary));
+                if (stage == Stage.GATHERING && !round.wasContacted(primary)) {
+                    sendRead(Target.primary(primary));
                 }
             }
         }
@@ -280,13 +285,13 @@ final class ReadOperation extends Operation<ReadOutcome>
                     case IMPOSSIBLE -> fail();
                     case MET -> {
                         if (awaitedPrimaries().isEmpty()) {
-                            meet();
+                            onQuorumMet();
                         }
                     }
                 }
             }
             case WRITING_BACK -> {}
-            case ANSWERED -> finish();
+            case RESPONDED -> repairUnlessAwaitingReplies();
         }
     }
 
@@ -298,27 +303,28 @@ final class ReadOperation extends Operation<ReadOutcome>
         if (emptyFallbacks.isEmpty()) {
             return List.of();
         }
-        Round informed = round;
+        Round withoutEmptyFallbacks = round;
         for (NodeId fallback : emptyFallbacks) {
-            informed = informed.with(fallback, ReplicaState.FAILED);
+            withoutEmptyFallbacks = withoutEmptyFallbacks.withState(fallback, ReplicaState.FAILED);
         }
-        if (informed.progress() == QuorumProgress.MET) {
+        if (withoutEmptyFallbacks.progress() == QuorumProgress.MET) {
             return List.of();
         }
-        List<Target> asked = round.awaited();
-        return order.stream()
+        List<Target> pendingTargets = round.awaitedTargets();
+        return rankedPrimaries.stream()
                 .filter(primary ->
-                        !round.wasAsked(primary) || asked.contains(Target.primary(primary)))
+                        !round.wasContacted(primary)
+                                || pendingTargets.contains(Target.primary(primary)))
                 .filter(shard()::isReachable)
                 .toList();
     }
 
     /** Whether enough have answered, and none of them knew all that the client has seen. */
-    private boolean lacksContext() {
-        CausalContext atLeast = request.atLeast();
-        return atLeast != null
+    private boolean isClientContextUncovered() {
+        CausalContext clientContext = request.minContext();
+        return clientContext != null
                 && round.progress() == QuorumProgress.MET
-                && !replies.merged().context().covers(atLeast);
+                && !replies.merged().context().covers(clientContext);
     }
 
     /**
@@ -327,110 +333,115 @@ final class ReadOperation extends Operation<ReadOutcome>
      * instead.
      */
     private QuorumProgress progress() {
-        if (!lacksContext()) {
+        if (!isClientContextUncovered()) {
             return round.progress();
         }
         return round.isComplete() ? QuorumProgress.IMPOSSIBLE : QuorumProgress.PENDING;
     }
 
-    private void meet() {
+    private void onQuorumMet() {
         Siblings merged = replies.merged();
-        QuorumReceipt evidence = round.evidence(shard().self(), shard().epoch());
-        boolean mustLast = round.quorum().overlapsItself() || restsOnNewcomer();
-        if (!mustLast || isHeldByQuorums(merged)) {
-            answerRead(merged, evidence);
+        QuorumReceipt receipt = round.receipt(shard().self(), shard().epoch());
+        boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
+        if (!mustBeMonotonic || isStoredOnQuorum(merged)) {
+            respondWithSiblings(merged, receipt);
             return;
         }
         stage = Stage.WRITING_BACK;
-        shard().happened(Event.READ_WROTE_BACK);
+        shard().recordEvent(Event.READ_WROTE_BACK);
         new WriteBack(
                         shard(),
                         request,
                         replies,
-                        terms.forWriteBack(),
+                        quorum.forWriteBack(),
                         remainingNanos(),
                         failure -> {
                             if (failure == null) {
-                                answerRead(merged, evidence);
+                                respondWithSiblings(merged, receipt);
                             } else {
-                                answer(failure);
+                                respond(failure);
                             }
                         })
                 .start();
     }
 
-    private void answerRead(Siblings merged, QuorumReceipt evidence) {
+    private void respondWithSiblings(Siblings merged, QuorumReceipt receipt) {
         // A range read of a sloppy bucket asks only primaries, but needs no lease either.
-        if (terms.isSloppy() || request.kind() == Quorum.Kind.SLOPPY || shard().mayServeStrict()) {
-            answer(new ReadOutcome.Read(merged, evidence));
+        if (quorum.isSloppy() || request.kind() == Quorum.Kind.SLOPPY || shard().mayServeStrict()) {
+            respond(new ReadOutcome.Read(merged, receipt));
         } else {
-            shard().happened(Event.LEASE_MISSING);
-            answer(new Failure.NoLease(shard().self()));
+            shard().recordEvent(Event.LEASE_MISSING);
+            respond(new Failure.NoLease(shard().self()));
         }
     }
 
     /** What a newcomer alone holds is lost if its coming is cancelled: no strict read shows it. */
-    private boolean restsOnNewcomer() {
-        NodeId newcomer = shard().rings().agreed().membership().newcomer();
-        return newcomer != null && !terms.isSloppy() && replies.hasReplied(newcomer);
+    private boolean dependsOnJoiningNode() {
+        NodeId joiningNode = shard().rings().metadata().membership().joiningNode();
+        return joiningNode != null && !quorum.isSloppy() && replies.hasReplied(joiningNode);
     }
 
     /** Whether every quorum of primaries will find it again, by whatever ring is in force. */
-    private boolean isHeldByQuorums(Siblings merged) {
-        boolean isByOneRing = shard().rings().writeLists(request.key(), terms.copies()).size() == 1;
-        return replies.behind(merged).isEmpty() && (isByOneRing || merged.context().isEmpty());
+    private boolean isStoredOnQuorum(Siblings merged) {
+        boolean hasSingleRing =
+                shard().rings().writePreferenceLists(request.key(), quorum.maxReplicaCount()).size()
+                        == 1;
+        return replies.stalePrimaries(merged).isEmpty()
+                && (hasSingleRing || merged.context().isEmpty());
     }
 
     private void fail() {
-        shard().happened(Event.QUORUM_IMPOSSIBLE);
-        answer(round.notMet(Failure.Outcome.NOTHING_DONE));
+        shard().recordEvent(Event.QUORUM_IMPOSSIBLE);
+        respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         switch (stage) {
             case GATHERING -> {
-                round = round.late();
+                round = round.markPendingTimedOut();
                 if (progress() == QuorumProgress.MET) {
-                    meet();
+                    onQuorumMet();
                 } else {
-                    shard().happened(Event.REQUEST_TIMED_OUT);
-                    answer(round.notMet(Failure.Outcome.NOTHING_DONE));
+                    shard().recordEvent(Event.REQUEST_TIMED_OUT);
+                    respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
                 }
             }
             case WRITING_BACK -> {}
-            case ANSWERED -> repair();
+            case RESPONDED -> endAndRepair();
         }
     }
 
-    private void answer(ReadOutcome outcome) {
-        stage = Stage.ANSWERED;
+    private void respond(ReadOutcome outcome) {
+        stage = Stage.RESPONDED;
         listener().accept(outcome);
-        finish();
+        repairUnlessAwaitingReplies();
     }
 
     /**
      * Late replies are waited for, as far as there is room, since whoever sends them may be behind.
      */
-    private void finish() {
-        boolean mayComeLate = !round.awaited().isEmpty() && remainingNanos() > 0;
-        if (!hasEnded() && (!mayComeLate || !shard().inProgress().mayLinger(this))) {
-            repair();
+    private void repairUnlessAwaitingReplies() {
+        boolean expectsLateReplies = !round.awaitedTargets().isEmpty() && remainingNanos() > 0;
+        if (!hasEnded()
+                && (!expectsLateReplies || !shard().activeOperations().tryAwaitLateReplies(this))) {
+            endAndRepair();
         }
     }
 
-    private void repair() {
-        end();
-        shard().inProgress().lingersNoMore(this);
+    private void endAndRepair() {
+        endWithoutResult();
+        shard().activeOperations().stopAwaitingLateReplies(this);
         Siblings merged = replies.merged();
-        List<NodeId> behind = replies.behind(merged);
-        if (round.isJoint()) {
+        List<NodeId> stalePrimaries = replies.stalePrimaries(merged);
+        if (round.isJointQuorum()) {
             // Those that only an earlier n names get no new copies.
-            behind.retainAll(round.primaries().subList(0, round.quorum().n()));
+            stalePrimaries.retainAll(round.primaries().subList(0, round.quorum().n()));
         }
-        if (!behind.isEmpty() && !shard().inProgress().repairs().isFull()) {
-            int copies = Math.max(replies.copies(), round.quorum().n());
-            new ReadRepair(shard(), request.key()).start(behind, new SharedRecord(merged, copies));
+        if (!stalePrimaries.isEmpty() && !shard().activeOperations().readRepairLimiter().isFull()) {
+            int replicaCount = Math.max(replies.replicaCount(), round.quorum().n());
+            new ReadRepair(shard(), request.key())
+                    .start(stalePrimaries, new ReplicatedRecord(merged, replicaCount));
         }
     }
 }

@@ -7,7 +7,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import java.util.List;
 
 /** Sends the result of a read to the stale replicas, after the client has its response. */
@@ -15,43 +15,43 @@ final class ReadRepair extends ReplicationOperation<Long> {
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private int outstanding;
+    private int pendingReplies;
     private long bytes;
 
     ReadRepair(ShardContext shard, Key key) {
-        super(shard, key, TIMEOUT_NANOS, shard.inProgress().repairs()::remove);
+        super(shard, key, TIMEOUT_NANOS, shard.activeOperations().readRepairLimiter()::release);
     }
 
-    void start(List<NodeId> behind, SharedRecord record) {
-        outstanding = behind.size();
+    void start(List<NodeId> staleReplicas, ReplicatedRecord record) {
+        pendingReplies = staleReplicas.size();
         bytes = record.siblings().sizeBytes();
-        shard().inProgress().repairs().add(bytes);
+        shard().activeOperations().readRepairLimiter().acquire(bytes);
         armDeadline();
-        behind.forEach(node -> replicate(Target.primary(node), record));
+        staleReplicas.forEach(node -> replicate(Target.primary(node), record));
     }
 
     @Override
-    protected void heard(NodeId node, ReplicaState state) {
+    protected void onReplicaResult(NodeId node, ReplicaState state) {
         if (state == ReplicaState.OK) {
-            shard().happened(Event.READ_REPAIRED);
+            shard().recordEvent(Event.READ_REPAIRED);
         }
-        settle();
+        countReply();
     }
 
     /** Whoever is behind then will be found by the next read. */
     @Override
-    protected void ringChanged() {
+    protected void onRingChanged() {
         finish(bytes);
     }
 
-    private void settle() {
-        if (--outstanding == 0) {
+    private void countReply() {
+        if (--pendingReplies == 0) {
             finish(bytes);
         }
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         finish(bytes);
     }
 }

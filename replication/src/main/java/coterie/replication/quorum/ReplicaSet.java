@@ -23,22 +23,22 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
     }
 
     /**
-     * @param terms of the request; where the list has fewer primaries, they count as N, and where
-     *     it has more, the first N count
+     * @param spec of the request; where the list has fewer primaries, they count as N, and where it
+     *     has more, the first N count
      */
-    static ReplicaSet of(PreferenceList list, QuorumSpec terms) {
-        Quorum quorum = terms.among(list.n());
+    static ReplicaSet of(PreferenceList list, QuorumSpec spec) {
+        Quorum quorum = spec.resolve(list.n());
         return new ReplicaSet(
                 quorum,
                 quorum.n() == list.n() ? list.primaries() : list.primaries().subList(0, quorum.n()),
-                terms.isSloppy() ? list.fallbacks() : List.of());
+                spec.isSloppy() ? list.fallbacks() : List.of());
     }
 
     /** A majority of the first n of the list, or of all where it is shorter. */
     static ReplicaSet majorityOf(PreferenceList list, int n) {
         int size = Math.min(n, list.size());
         return new ReplicaSet(
-                new Quorum(size, ReplicaCount.Word.QUORUM.of(size), Quorum.Kind.STRICT),
+                new Quorum(size, ReplicaCount.Symbolic.QUORUM.resolve(size), Quorum.Kind.STRICT),
                 list.all().subList(0, size),
                 List.of());
     }

@@ -29,44 +29,44 @@ import org.jspecify.annotations.Nullable;
  */
 final class Round {
 
-    private final List<ReplicaSet> sets;
+    private final List<ReplicaSet> replicaSets;
     private final List<NodeId> primaries;
-    private final ReplicaReport[] asked;
+    private final ReplicaReport[] reports;
 
     /**
-     * @param sets of each of which the quorum must answer: one for each ring and each N
+     * @param replicaSets of each of which the quorum must answer: one for each ring and each N
      */
-    Round(List<ReplicaSet> sets) {
-        this(sets, union(sets), new ReplicaReport[0]);
+    Round(List<ReplicaSet> replicaSets) {
+        this(replicaSets, union(replicaSets), new ReplicaReport[0]);
     }
 
-    private Round(List<ReplicaSet> sets, List<NodeId> primaries, ReplicaReport[] asked) {
-        this.sets = sets;
+    private Round(List<ReplicaSet> replicaSets, List<NodeId> primaries, ReplicaReport[] reports) {
+        this.replicaSets = replicaSets;
         this.primaries = primaries;
-        this.asked = asked;
+        this.reports = reports;
     }
 
     /**
      * @param lists the key's preference lists, one for each ring that the request goes by
      */
-    static Round of(List<PreferenceList> lists, QuorumSpec terms) {
-        List<ReplicaSet> sets = new ArrayList<>(lists.size());
+    static Round of(List<PreferenceList> lists, QuorumSpec quorum) {
+        List<ReplicaSet> replicaSets = new ArrayList<>(lists.size());
         for (PreferenceList list : lists) {
-            sets.add(ReplicaSet.of(list, terms));
-            for (int n : terms.earlierN().values()) {
-                sets.add(ReplicaSet.majorityOf(list, n));
+            replicaSets.add(ReplicaSet.of(list, quorum));
+            for (int n : quorum.earlierN().values()) {
+                replicaSets.add(ReplicaSet.majorityOf(list, n));
             }
         }
-        return new Round(sets);
+        return new Round(replicaSets);
     }
 
-    private static List<NodeId> union(List<ReplicaSet> sets) {
-        List<NodeId> first = sets.getFirst().primaries();
-        if (sets.size() == 1) {
+    private static List<NodeId> union(List<ReplicaSet> replicaSets) {
+        List<NodeId> first = replicaSets.getFirst().primaries();
+        if (replicaSets.size() == 1) {
             return first;
         }
         List<NodeId> union = new ArrayList<>(first);
-        for (ReplicaSet set : sets) {
+        for (ReplicaSet set : replicaSets) {
             set.primaries().stream().filter(node -> !union.contains(node)).forEach(union::add);
         }
         return union;
@@ -80,111 +80,111 @@ final class Round {
      *     only where no better one can come, and not at all in a strict quorum; else why no answer
      *     will come
      */
-    Round with(Target target, ReplicaState state) {
-        ReplicaReport[] next =
-                Arrays.copyOf(asked, asked.length + (wasAsked(target.node()) ? 0 : 1));
+    Round withState(Target target, ReplicaState state) {
+        ReplicaReport[] updated =
+                Arrays.copyOf(reports, reports.length + (wasContacted(target.node()) ? 0 : 1));
         int count = 0;
-        for (ReplicaReport report : asked) {
+        for (ReplicaReport report : reports) {
             if (!report.replica().node().equals(target.node())) {
-                next[count++] = report;
+                updated[count++] = report;
             }
         }
-        next[count] = new ReplicaReport(target, state);
-        return new Round(sets, primaries, next);
+        updated[count] = new ReplicaReport(target, state);
+        return new Round(replicaSets, primaries, updated);
     }
 
     /** The next round, in which a node stands so that was asked. */
-    Round with(NodeId node, ReplicaState state) {
-        return with(targetOf(node), state);
+    Round withState(NodeId node, ReplicaState state) {
+        return withState(targetOf(node), state);
     }
 
     /** The next round, in which all who were to have answered by now are silent. */
-    Round late() {
-        ReplicaReport[] next = asked.clone();
-        for (int i = 0; i < next.length; i++) {
-            if (next[i].state() == ReplicaState.PENDING) {
-                next[i] = new ReplicaReport(next[i].replica(), ReplicaState.TIMEOUT);
+    Round markPendingTimedOut() {
+        ReplicaReport[] updated = reports.clone();
+        for (int i = 0; i < updated.length; i++) {
+            if (updated[i].state() == ReplicaState.PENDING) {
+                updated[i] = new ReplicaReport(updated[i].replica(), ReplicaState.TIMEOUT);
             }
         }
-        return new Round(sets, primaries, next);
+        return new Round(replicaSets, primaries, updated);
     }
 
     /** How the request stands. */
     QuorumProgress progress() {
         QuorumProgress progress = QuorumProgress.MET;
-        for (ReplicaSet set : sets) {
-            QuorumProgress here = progress(set);
-            if (here == QuorumProgress.IMPOSSIBLE) {
-                return here;
+        for (ReplicaSet set : replicaSets) {
+            QuorumProgress setProgress = progress(set);
+            if (setProgress == QuorumProgress.IMPOSSIBLE) {
+                return setProgress;
             }
-            progress = here == QuorumProgress.MET ? progress : here;
+            progress = setProgress == QuorumProgress.MET ? progress : setProgress;
         }
         return progress;
     }
 
     private QuorumProgress progress(ReplicaSet set) {
         int required = set.quorum().required();
-        Places places = places(set);
-        if (places.received() >= required) {
+        PositionCounts counts = countPositions(set);
+        if (counts.received() >= required) {
             return QuorumProgress.MET;
         }
-        return places.possible() < required ? QuorumProgress.IMPOSSIBLE : QuorumProgress.PENDING;
+        return counts.possible() < required ? QuorumProgress.IMPOSSIBLE : QuorumProgress.PENDING;
     }
 
     /**
      * The number of a replica set's places in each state.
      *
-     * @param unsure places with a possibly incomplete reply, in a sloppy quorum
+     * @param unverified places with a possibly incomplete reply, in a sloppy quorum
      */
-    private record Places(int filled, int pending, int silent, int unsure) {
+    private record PositionCounts(int filled, int pending, int timedOut, int unverified) {
 
         /** How many answers there are. Unsure ones count where nobody else is awaited. */
         int received() {
-            return pending == 0 ? filled + unsure : filled;
+            return pending == 0 ? filled + unverified : filled;
         }
 
         /** How many answers there can be yet. */
         int possible() {
-            return filled + pending + silent + unsure;
+            return filled + pending + timedOut + unverified;
         }
     }
 
-    private Places places(ReplicaSet set) {
+    private PositionCounts countPositions(ReplicaSet set) {
         int filled = 0;
         int pending = 0;
-        int silent = 0;
-        int unsure = 0;
+        int timedOut = 0;
+        int unverified = 0;
         for (NodeId primary : set.primaries()) {
-            switch (stateOf(primary)) {
+            switch (positionState(primary)) {
                 case OK -> filled++;
                 case PENDING -> pending++;
-                case TIMEOUT -> silent++;
-                case UNVERIFIED -> unsure += set.quorum().isSloppy() ? 1 : 0;
+                case TIMEOUT -> timedOut++;
+                case UNVERIFIED -> unverified += set.quorum().isSloppy() ? 1 : 0;
                 case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE -> {}
             }
         }
-        return new Places(filled, pending, silent, unsure);
+        return new PositionCounts(filled, pending, timedOut, unverified);
     }
 
     /** How the primary's place stands; {@code PENDING} where nobody was asked, too. */
-    private ReplicaState stateOf(NodeId primary) {
-        ReplicaReport report = reportOn(primary);
+    private ReplicaState positionState(NodeId primary) {
+        ReplicaReport report = bestReportFor(primary);
         return report == null ? ReplicaState.PENDING : report.state();
     }
 
     /** Of those who were asked for the place, the one that promises most; null for nobody. */
-    private @Nullable ReplicaReport reportOn(NodeId primary) {
+    private @Nullable ReplicaReport bestReportFor(NodeId primary) {
         ReplicaReport best = null;
-        for (ReplicaReport report : asked) {
-            if (report.replica().place().equals(primary)
-                    && (best == null || promise(report) > promise(best))) {
+        for (ReplicaReport report : reports) {
+            if (report.replica().intendedPrimary().equals(primary)
+                    && (best == null || rank(report) > rank(best))) {
                 best = report;
             }
         }
         return best;
     }
 
-    private static int promise(ReplicaReport report) {
+    private static int rank(ReplicaReport report) {
         return switch (report.state()) {
             case OK -> 5;
             case PENDING -> 4;
@@ -198,7 +198,7 @@ final class Round {
     /** Whether no answer can come any more that would fill a place. */
     boolean isComplete() {
         for (NodeId primary : primaries) {
-            ReplicaState state = stateOf(primary);
+            ReplicaState state = positionState(primary);
             if (state == ReplicaState.PENDING || state == ReplicaState.TIMEOUT) {
                 return false;
             }
@@ -207,16 +207,16 @@ final class Round {
     }
 
     /** How many places of the first set are filled, or will be if whoever was asked answers. */
-    int expected() {
-        int places = 0;
-        for (NodeId primary : sets.getFirst().primaries()) {
-            ReplicaReport report = reportOn(primary);
-            places += report != null && isPromising(report.state()) ? 1 : 0;
+    int receivedOrPendingCount() {
+        int count = 0;
+        for (NodeId primary : replicaSets.getFirst().primaries()) {
+            ReplicaReport report = bestReportFor(primary);
+            count += report != null && isOkOrPending(report.state()) ? 1 : 0;
         }
-        return places;
+        return count;
     }
 
-    private static boolean isPromising(ReplicaState state) {
+    private static boolean isOkOrPending(ReplicaState state) {
         return state == ReplicaState.OK || state == ReplicaState.PENDING;
     }
 
@@ -224,27 +224,29 @@ final class Round {
      * The primaries in whose place another node is to be asked: nobody was, or whoever was is
      * silent or has failed.
      */
-    List<NodeId> deserted() {
-        List<NodeId> deserted = new ArrayList<>(0);
+    List<NodeId> primariesNeedingFallback() {
+        List<NodeId> needingFallback = new ArrayList<>(0);
         for (NodeId primary : primaries) {
-            ReplicaReport report = reportOn(primary);
+            ReplicaReport report = bestReportFor(primary);
             if (report == null
-                    || !(isPromising(report.state())
+                    || !(isOkOrPending(report.state())
                             || report.state() == ReplicaState.UNVERIFIED)) {
-                deserted.add(primary);
+                needingFallback.add(primary);
             }
         }
-        return deserted;
+        return needingFallback;
     }
 
     /**
      * The next fallback that may take the primary's place, or null if none is left. The order is
      * the same at every coordinator, so that a read finds those on whom a write fell back.
      */
-    @Nullable Target standInFor(NodeId primary, Predicate<NodeId> mayAsk) {
-        for (ReplicaSet set : sets) {
+    @Nullable Target nextFallbackFor(NodeId primary, Predicate<NodeId> isEligible) {
+        for (ReplicaSet set : replicaSets) {
             for (NodeId fallback : set.fallbacks()) {
-                if (!primaries.contains(fallback) && !wasAsked(fallback) && mayAsk.test(fallback)) {
+                if (!primaries.contains(fallback)
+                        && !wasContacted(fallback)
+                        && isEligible.test(fallback)) {
                     return new Target(fallback, primary);
                 }
             }
@@ -252,8 +254,8 @@ final class Round {
         return null;
     }
 
-    boolean wasAsked(NodeId node) {
-        for (ReplicaReport report : asked) {
+    boolean wasContacted(NodeId node) {
+        for (ReplicaReport report : reports) {
             if (report.replica().node().equals(node)) {
                 return true;
             }
@@ -263,7 +265,7 @@ final class Round {
 
     /** In which place the node was asked. */
     Target targetOf(NodeId node) {
-        for (ReplicaReport report : asked) {
+        for (ReplicaReport report : reports) {
             if (report.replica().node().equals(node)) {
                 return report.replica();
             }
@@ -272,13 +274,13 @@ final class Round {
     }
 
     /** Those who were asked for a place and may still answer. */
-    List<Target> awaited() {
-        List<Target> awaited = new ArrayList<>(asked.length);
-        for (ReplicaReport report : asked) {
-            boolean mayAnswer =
+    List<Target> awaitedTargets() {
+        List<Target> awaited = new ArrayList<>(reports.length);
+        for (ReplicaReport report : reports) {
+            boolean canStillRespond =
                     report.state() == ReplicaState.PENDING
                             || report.state() == ReplicaState.TIMEOUT;
-            if (mayAnswer && primaries.contains(report.replica().place())) {
+            if (canStillRespond && primaries.contains(report.replica().intendedPrimary())) {
                 awaited.add(report.replica());
             }
         }
@@ -287,7 +289,7 @@ final class Round {
 
     /** The quorum of the first set, by which clients know the request. */
     Quorum quorum() {
-        return sets.getFirst().quorum();
+        return replicaSets.getFirst().quorum();
     }
 
     /** All that have a place: those of the first set, then the others. */
@@ -296,67 +298,67 @@ final class Round {
     }
 
     /** Whether the primary's place is filled. */
-    boolean isFilled(NodeId primary) {
-        return stateOf(primary) == ReplicaState.OK;
+    boolean isPositionFilled(NodeId primary) {
+        return positionState(primary) == ReplicaState.OK;
     }
 
     /** Whose answers count, in the order in which they came. */
-    List<Target> counted() {
-        List<Target> counted = new ArrayList<>(asked.length);
-        List<Target> unsure = new ArrayList<>(0);
-        for (ReplicaReport report : asked) {
-            NodeId place = report.replica().place();
-            if (primaries.contains(place) && report.equals(reportOn(place))) {
+    List<Target> countedTargets() {
+        List<Target> counted = new ArrayList<>(reports.length);
+        List<Target> unverified = new ArrayList<>(0);
+        for (ReplicaReport report : reports) {
+            NodeId primary = report.replica().intendedPrimary();
+            if (primaries.contains(primary) && report.equals(bestReportFor(primary))) {
                 switch (report.state()) {
                     case OK -> counted.add(report.replica());
-                    case UNVERIFIED -> unsure.add(report.replica());
+                    case UNVERIFIED -> unverified.add(report.replica());
                     default -> {}
                 }
             }
         }
         if (quorum().isSloppy() && counted.size() < quorum().required()) {
-            counted.addAll(unsure);
+            counted.addAll(unverified);
         }
         return List.copyOf(counted);
     }
 
     /** On what an answer rests that is given now. */
-    QuorumReceipt evidence(NodeId coordinator, Epoch epoch) {
-        return new QuorumReceipt(counted(), quorum().required(), coordinator, epoch);
+    QuorumReceipt receipt(NodeId coordinator, Epoch epoch) {
+        return new QuorumReceipt(countedTargets(), quorum().required(), coordinator, epoch);
     }
 
     /** The failure to tell the client, as things stand. */
-    Failure.QuorumNotMet notMet(Failure.Outcome outcome) {
-        List<ReplicaReport> reports = new ArrayList<>(primaries.size());
+    Failure.QuorumNotMet quorumNotMet(Failure.Outcome outcome) {
+        List<ReplicaReport> primaryReports = new ArrayList<>(primaries.size());
         for (NodeId primary : primaries) {
-            ReplicaReport report = reportOn(primary);
-            reports.add(
+            ReplicaReport report = bestReportFor(primary);
+            primaryReports.add(
                     report != null && report.state() == ReplicaState.OK
                             ? report
-                            : new ReplicaReport(Target.primary(primary), stateOf(primary)));
+                            : new ReplicaReport(Target.primary(primary), positionState(primary)));
         }
-        ReplicaSet lacking = sets.getFirst();
-        for (ReplicaSet set : sets.reversed()) {
-            lacking = progress(set) == QuorumProgress.MET ? lacking : set;
+        ReplicaSet firstUnmet = replicaSets.getFirst();
+        for (ReplicaSet set : replicaSets.reversed()) {
+            firstUnmet = progress(set) == QuorumProgress.MET ? firstUnmet : set;
         }
         return new Failure.QuorumNotMet(
-                lacking.quorum().required(),
-                places(lacking).received(),
-                List.copyOf(reports),
+                firstUnmet.quorum().required(),
+                countPositions(firstUnmet).received(),
+                List.copyOf(primaryReports),
                 outcome);
     }
 
     /** Whether it needs a quorum in more than one set. */
-    boolean isJoint() {
-        return sets.size() > 1;
+    boolean isJointQuorum() {
+        return replicaSets.size() > 1;
     }
 
     /** How many primaries the largest set has. */
-    int copies() {
-        int most = 0;
-        for (ReplicaSet set : sets) {
-            most = Math.max(most, set.quorum().n());
+    int maxReplicaCount() {
+        int largestN = 0;
+        for (ReplicaSet set : replicaSets) {
+            largestN = Math.max(largestN, set.quorum().n());
         }
-        return most;
+        return largestN;
     }
 }

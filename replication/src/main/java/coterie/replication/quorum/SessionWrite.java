@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 record SessionWrite(
         Coordinator coordinator,
         PutRequest request,
-        QuorumSpec terms,
+        QuorumSpec quorum,
         BucketProperties bucket,
         Consumer<WriteOutcome> listener) {
 
@@ -34,57 +34,61 @@ record SessionWrite(
      * Where siblings are kept, a context says all that the write replaces. The coordinator of a
      * map's update reads by itself.
      */
-    static boolean readsFirst(PutRequest request, BucketProperties bucket) {
+    static boolean needsRead(PutRequest request, BucketProperties bucket) {
         return request.action() instanceof KeyWrite.Store
-                && (request.seen() == null
+                && (request.context() == null
                         || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS);
     }
 
-    void start(Replica own) {
+    void start(Replica localReplica) {
         ShardContext shard = coordinator.shard();
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         QuorumSpec majority =
-                new QuorumSpec(terms.n(), ReplicaCount.Word.QUORUM, terms.kind(), terms.earlierN());
+                new QuorumSpec(
+                        quorum.n(), ReplicaCount.Symbolic.QUORUM, quorum.kind(), quorum.earlierN());
         GetRequest read =
                 new GetRequest(
                         request.key(),
                         null,
                         null,
                         null,
-                        terms.kind(),
+                        quorum.kind(),
                         request.timeoutNanos(),
                         request.trace());
-        Consumer<ReadOutcome> write =
+        Consumer<ReadOutcome> onRead =
                 outcome -> {
-                    long left = Math.max(0, deadline - shard.environment().nanos());
+                    long remainingNanos = Math.max(0, deadline - shard.environment().nanos());
                     switch (outcome) {
-                        case ReadOutcome.Read found ->
+                        case ReadOutcome.Read result ->
                                 coordinator.put(
-                                        after(found.siblings()).within(left), terms, listener);
+                                        requestThatSupersedes(result.siblings())
+                                                .withTimeout(remainingNanos),
+                                        quorum,
+                                        listener);
                         case Failure failure -> listener.accept(failure);
                     }
                 };
-        new ReadOperation(shard, own, read, majority, write).start();
+        new ReadOperation(shard, localReplica, read, majority, onRead).start();
     }
 
     /** The write as a replica would apply it that held these siblings. */
-    private PutRequest after(Siblings held) {
-        Sibling last = held.lastWritten();
-        if (last == null) {
+    private PutRequest requestThatSupersedes(Siblings siblings) {
+        Sibling latestSibling = siblings.lastWritten();
+        if (latestSibling == null) {
             return request;
         }
-        CausalContext seen = request.seen();
+        CausalContext context = request.context();
         return switch (bucket.conflict()) {
             case SIBLINGS ->
-                    request.action().isDelete() || held.isAbsent()
-                            ? request.having(held.context(), null)
+                    request.action().isDelete() || siblings.isAbsent()
+                            ? request.withContext(siblings.context(), null)
                             : request;
             case LAST_WRITE_WINS ->
-                    request.having(
-                            seen == null ? held.context() : seen.join(held.context()),
+                    request.withContext(
+                            context == null ? siblings.context() : context.join(siblings.context()),
                             Math.max(
-                                    last.writtenAtMillis(),
-                                    Objects.requireNonNullElse(request.latestMillis(), 0L)));
+                                    latestSibling.writtenAtMillis(),
+                                    Objects.requireNonNullElse(request.latestWriteMillis(), 0L)));
         };
     }
 }

@@ -9,7 +9,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.function.Consumer;
@@ -23,84 +23,92 @@ import org.jspecify.annotations.Nullable;
 final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMet> {
 
     private final Siblings merged;
-    private final Replies replies;
-    private final int copies;
+    private final ReadReplies replies;
+    private final int replicaCount;
     private Round round;
 
     /**
      * @param replies what the read found, and will answer
-     * @param terms of the read
+     * @param quorum of the read
      * @param listener hears null once R primaries hold it, or the failure; nothing where the ring
      *     changes meanwhile, since the read begins again then
      */
     WriteBack(
             ShardContext shard,
             GetRequest read,
-            Replies replies,
-            QuorumSpec terms,
+            ReadReplies replies,
+            QuorumSpec quorum,
             long timeoutNanos,
             Consumer<Failure.@Nullable QuorumNotMet> listener) {
         super(shard, read.key(), timeoutNanos, read.trace(), listener);
         this.merged = replies.merged();
         this.replies = replies;
-        List<PreferenceList> lists = shard.rings().writeLists(key(), terms.copies());
+        List<PreferenceList> lists =
+                shard.rings().writePreferenceLists(key(), quorum.maxReplicaCount());
 
-        this.round = Round.of(lists, terms);
-        this.copies = Math.max(replies.copies(), round.copies());
+        this.round = Round.of(lists, quorum);
+        this.replicaCount = Math.max(replies.replicaCount(), round.maxReplicaCount());
     }
 
     void start() {
         armDeadline();
-        for (NodeId node : replies.holdersOf(merged)) {
-            round = round.with(Target.primary(node), ReplicaState.OK);
+        for (NodeId node : replies.upToDatePrimaries(merged)) {
+            round = round.withState(Target.primary(node), ReplicaState.OK);
         }
-        replies.behind(merged).stream().filter(round.primaries()::contains).forEach(this::bring);
-        proceed();
+        replies.stalePrimaries(merged).stream()
+                .filter(round.primaries()::contains)
+                .forEach(this::writeTo);
+        advance();
     }
 
-    private void bring(NodeId node) {
+    private void writeTo(NodeId node) {
         if (!hasEnded()) {
             Target primary = Target.primary(node);
-            round = round.with(primary, ReplicaState.PENDING);
-            replicate(primary, new SharedRecord(merged, copies));
+            round = round.withState(primary, ReplicaState.PENDING);
+            replicate(primary, new ReplicatedRecord(merged, replicaCount));
         }
     }
 
-    private void proceed() {
+    private void advance() {
         for (NodeId primary : round.primaries()) {
-            boolean isWanted = round.isJoint() || round.expected() < round.quorum().required();
-            if (isWanted && !round.wasAsked(primary)) {
-                bring(primary);
+            boolean needsMoreReplicas =
+                    round.isJointQuorum()
+                            || round.receivedOrPendingCount() < round.quorum().required();
+            if (needsMoreReplicas && !round.wasContacted(primary)) {
+                writeTo(primary);
             }
         }
         QuorumProgress progress = round.progress();
         if (progress != QuorumProgress.PENDING) {
-            conclude(progress);
+            finishWith(progress);
         }
     }
 
     @Override
-    protected void heard(NodeId node, ReplicaState state) {
-        tracer().heard(node, state);
+    protected void onReplicaResult(NodeId node, ReplicaState state) {
+        tracer().recordReply(node, state);
         if (state == ReplicaState.OK) {
-            replies.repaired(node, merged);
+            replies.markRepaired(node, merged);
         }
-        round = round.with(node, state);
-        proceed();
+        round = round.withState(node, state);
+        advance();
     }
 
     @Override
-    protected void ringChanged() {
-        end();
+    protected void onRingChanged() {
+        endWithoutResult();
     }
 
     @Override
-    protected void expired() {
-        round = round.late();
-        conclude(round.progress());
+    protected void onDeadline() {
+        round = round.markPendingTimedOut();
+        finishWith(round.progress());
     }
 
-    private void conclude(QuorumProgress progress) {
-        finish(progress == QuorumProgress.MET ? null : round.notMet(Failure.Outcome.NOTHING_DONE));
+    private void finishWith(QuorumProgress progress) {
+        finish(
+                progress == QuorumProgress.MET
+                        ? null
+                        : round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
     }
 }

@@ -9,7 +9,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Latencies;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -50,23 +50,23 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private final Coordinator coordinator;
     private final PutRequest request;
     private final Target self;
-    private final QuorumSpec terms;
+    private final QuorumSpec quorum;
     private final @Nullable WriteRedirect redirect;
-    private final List<NodeId> hinted = new ArrayList<>(0);
+    private final List<NodeId> hintedPrimaries = new ArrayList<>(0);
     private Round round;
-    private CausalContext answer = CausalContext.EMPTY;
+    private CausalContext responseContext = CausalContext.EMPTY;
     private @Nullable StoredRecord record;
     private @Nullable SiblingsDelta delta;
     private @Nullable Long latestMillis;
-    private boolean isLast;
-    private boolean answered;
-    private Environment.@Nullable Timer lateWriter;
+    private boolean isLastWriteWins;
+    private boolean hasResponded;
+    private Environment.@Nullable Timer slowDiskTimer;
     private long sentNanos;
-    private boolean hasPeerStored;
+    private boolean hasPeerAcknowledged;
 
     /**
      * @param self this node as a primary, or the primary for which it stands in
-     * @param terms how many replicas shall hold it, and how many must acknowledge
+     * @param quorum how many replicas shall hold it, and how many must acknowledge
      * @param mayForward whether another replica may coordinate it in this one's place: not if it
      *     has made its hop
      */
@@ -74,7 +74,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             Coordinator coordinator,
             PutRequest request,
             Target self,
-            QuorumSpec terms,
+            QuorumSpec quorum,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
         super(
@@ -86,46 +86,47 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         this.coordinator = coordinator;
         this.request = request;
         this.self = self;
-        this.terms = terms;
+        this.quorum = quorum;
         this.redirect =
-                mayForward ? new WriteRedirect(coordinator, request, terms, listener) : null;
-        this.round = WritePlan.of(shard(), key(), terms, self);
+                mayForward ? new WriteRedirect(coordinator, request, quorum, listener) : null;
+        this.round = WritePlan.of(shard(), key(), quorum, self);
     }
 
     /** Starts the update of a map, on a primary. */
-    void start(MapUpdate update, Siblings read) {
-        begin();
-        hold(read.heapBytes());
+    void start(MapUpdate update, Siblings readSiblings) {
+        prepare();
+        reserveMemory(readSiblings.heapBytes());
         store(
                 new MapWrite(
                         update,
-                        read,
-                        request.seen(),
+                        readSiblings,
+                        request.context(),
                         shard().environment().wallMillis(),
-                        terms.copies(),
+                        quorum.maxReplicaCount(),
                         // A request id must outlive a step of the clocks.
                         update.hasRequestId()
-                                ? shard().clusterClock().latestMillis()
+                                ? shard().clusterClock().upperBoundMillis()
                                 : shard().clusterClock().millis()));
     }
 
-    private void begin() {
+    private void prepare() {
         armDeadline();
-        for (Target target : round.awaited()) {
-            boolean isLost = target.isPrimary() && !WritePlan.isThere(shard(), target.node());
-            if (isLost && shard().takesHints()) {
-                hinted.add(target.node());
+        for (Target target : round.awaitedTargets()) {
+            boolean isUnavailablePrimary =
+                    target.isPrimary() && !WritePlan.isAvailable(shard(), target.node());
+            if (isUnavailablePrimary && shard().areHintsEnabled()) {
+                hintedPrimaries.add(target.node());
             }
         }
     }
 
     /** Starts a put or a delete. */
     void start(Value value) {
-        begin();
+        prepare();
         long wallMillis = shard().environment().wallMillis();
-        switch (shard().rings().bucket(key().bucket()).conflict()) {
-            case SIBLINGS -> store(value, request.seen(), wallMillis, false);
-            case LAST_WRITE_WINS -> supersede(value, wallMillis);
+        switch (shard().rings().bucketProperties(key().bucket()).conflict()) {
+            case SIBLINGS -> store(value, request.context(), wallMillis, false);
+            case LAST_WRITE_WINS -> storeLastWriteWins(value, wallMillis);
         }
     }
 
@@ -133,76 +134,87 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      * Replaces all that this node holds, at a later time. What it keeps for other primaries counts
      * where it stands in for one: the slot of its hint alone may lack the last write.
      */
-    private void supersede(Value value, long wallMillis) {
+    private void storeLastWriteWins(Value value, long wallMillis) {
         if (self.isPrimary()) {
-            supersede(value, Siblings.NONE, wallMillis);
+            storeLastWriteWins(value, Siblings.NONE, wallMillis);
         } else {
             shard().engine()
                     .readWithHints(
                             key(),
-                            held -> {
+                            current -> {
                                 if (!hasEnded()) {
-                                    supersede(value, held.siblings(), wallMillis);
+                                    storeLastWriteWins(value, current.siblings(), wallMillis);
                                 }
                             });
         }
     }
 
     /**
-     * @param elsewhere what is to be replaced though it may not be in the slot
+     * @param hintedSiblings what is to be replaced though it may not be in the slot
      */
-    private void supersede(Value value, Siblings elsewhere, long wallMillis) {
-        CausalContext seen = request.seen();
-        if (!elsewhere.context().isEmpty()) {
-            seen = seen == null ? elsewhere.context() : elsewhere.context().join(seen);
+    private void storeLastWriteWins(Value value, Siblings hintedSiblings, long wallMillis) {
+        CausalContext context = request.context();
+        if (!hintedSiblings.context().isEmpty()) {
+            context =
+                    context == null
+                            ? hintedSiblings.context()
+                            : hintedSiblings.context().join(context);
         }
-        Sibling last = elsewhere.lastWritten();
-        long least = coordinator.clock().leastFor(wallMillis, request.latestMillis());
+        Sibling latestSibling = hintedSiblings.lastWritten();
+        long minimumMillis =
+                coordinator.clock().minTimestamp(wallMillis, request.latestWriteMillis());
         store(
                 value,
-                seen,
-                last == null ? least : Math.max(least, HybridClock.after(last.writtenAtMillis())),
+                context,
+                latestSibling == null
+                        ? minimumMillis
+                        : Math.max(
+                                minimumMillis, HybridClock.after(latestSibling.writtenAtMillis())),
                 true);
     }
 
     private void store(
-            Value value, @Nullable CausalContext seen, long millis, boolean lastWriteWins) {
+            Value value,
+            @Nullable CausalContext context,
+            long timestampMillis,
+            boolean lastWriteWins) {
         CoordinatedWrite write =
                 new CoordinatedWrite(
-                        seen,
+                        context,
                         value,
-                        millis,
-                        terms.copies(),
-                        shard().settings().siblings(),
+                        timestampMillis,
+                        quorum.maxReplicaCount(),
+                        shard().settings().siblingLimits(),
                         lastWriteWins,
-                        coordinator.forgotten().of(key()),
+                        coordinator.prunedEntries().forKey(key()),
                         shard().clusterClock().millis());
-        isLast = lastWriteWins;
+        isLastWriteWins = lastWriteWins;
         store(write);
     }
 
     private void store(Update write) {
-        NodeId primary = self.standsInFor();
-        Slot slot = primary == null ? new Slot.Own(key()) : new Slot.Hint(primary, key());
-        List<CommitStep> steps = new ArrayList<>(1 + hinted.size());
+        NodeId primary = self.fallbackFor();
+        Slot slot = primary == null ? new Slot.LocalReplica(key()) : new Slot.Hint(primary, key());
+        List<CommitStep> steps = new ArrayList<>(1 + hintedPrimaries.size());
         steps.add(new CommitStep(slot, write, this));
-        tracer().asked(self, "store");
-        for (NodeId target : hinted) {
+        tracer().recordRequest(self, "store");
+        for (NodeId target : hintedPrimaries) {
             if (!target.equals(primary)) {
-                tracer().noted(target, "hint");
-                Slot beside = new Slot.Hint(target, key());
-                steps.add(new CommitStep(beside, new StoreWriteAsHint(write), _ -> {}));
+                tracer().recordAction(target, "hint");
+                Slot hintSlot = new Slot.Hint(target, key());
+                steps.add(new CommitStep(hintSlot, new StoreWriteAsHint(write), _ -> {}));
             }
         }
         shard().engine().update(steps);
         if (redirect != null && redirect.canBypassSlowDisk(round.quorum())) {
-            lateWriter = after(coordinator.peerWriteTime().lateAfterNanos(), this::onSlowDisk);
+            slowDiskTimer =
+                    schedule(coordinator.peerWriteLatency().slowThresholdNanos(), this::onSlowDisk);
         }
     }
 
     private void onSlowDisk() {
-        if (redirect != null && record == null && hinted.isEmpty()) {
-            redirect.withdraw(round.primaries());
+        if (redirect != null && record == null && hintedPrimaries.isEmpty()) {
+            redirect.withdrawLocalWrite(round.primaries());
         }
     }
 
@@ -212,73 +224,73 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      * may have been delivered and removed meanwhile.
      */
     @Override
-    protected void ringChanged() {
-        if (!answered) {
-            shard().happened(Event.REPLANNED);
-            forgetRequests();
-            round = WritePlan.of(shard(), key(), terms, self);
-            sendTo(round.awaited());
-            settle();
+    protected void onRingChanged() {
+        if (!hasResponded) {
+            shard().recordEvent(Event.REPLANNED);
+            abandonRequests();
+            round = WritePlan.of(shard(), key(), quorum, self);
+            sendTo(round.awaitedTargets());
+            checkQuorum();
         }
     }
 
     /** The record's size is not known before the writer's turn, after which none can be shed. */
     @Override
-    public boolean isStillWanted() {
+    public boolean isCallerWaiting() {
         return (redirect == null || !redirect.isWithdrawn())
                 && remainingNanos() > 0
-                && !shard().heldRecords().areTooMany();
+                && !shard().recordMemory().isLimitReached();
     }
 
     @Override
-    public void merged(Change change) {
+    public void onApplied(Change change) {
         if (!(change instanceof Change.Store store)) {
             return;
         }
-        Sibling last = isLast ? store.record().siblings().lastWritten() : null;
-        if (last != null) {
-            latestMillis = last.writtenAtMillis();
-            coordinator.clock().issued(last.writtenAtMillis());
+        Sibling latestSibling = isLastWriteWins ? store.record().siblings().lastWritten() : null;
+        if (latestSibling != null) {
+            latestMillis = latestSibling.writtenAtMillis();
+            coordinator.clock().recordIssued(latestSibling.writtenAtMillis());
         }
         if (hasEnded()) {
             return;
         }
-        if (lateWriter != null) {
-            lateWriter.cancel();
+        if (slowDiskTimer != null) {
+            slowDiskTimer.cancel();
         }
         sentNanos = shard().environment().nanos();
-        answer =
+        responseContext =
                 request.action() instanceof KeyWrite.UpdateMap
                         ? CausalContext.EMPTY
-                        : store.answer();
+                        : store.clientContext();
         record = store.record();
-        hold(record.siblings().heapBytes());
-        shard().budget().coordinatedWrite(record.siblings().sizeBytes());
-        if (shard().rings().agreed().supports(ClusterVersion.V0_3)) {
+        reserveMemory(record.siblings().heapBytes());
+        shard().budget().recordCoordinatedWrite(record.siblings().sizeBytes());
+        if (shard().rings().metadata().supports(ClusterVersion.V0_3)) {
             delta =
                     SiblingsDelta.of(
                             record.siblings(),
-                            one ->
+                            sibling ->
                                     switch (request.action()) {
                                         case KeyWrite.Store(Value value) ->
-                                                !one.value().equals(value);
+                                                !sibling.value().equals(value);
                                         case KeyWrite.UpdateMap _ ->
-                                                store.answer().covers(one.dot());
+                                                store.clientContext().covers(sibling.dot());
                                     });
         }
-        List<Target> others = round.awaited();
-        others.remove(self);
-        sendTo(others);
-        if (terms.isSloppy() && !hasEnded()) {
-            after(Latencies.waitNanos(request.timeoutNanos()), this::onSlowReplies);
+        List<Target> peers = round.awaitedTargets();
+        peers.remove(self);
+        sendTo(peers);
+        if (quorum.isSloppy() && !hasEnded()) {
+            schedule(PeerLatencies.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
         }
     }
 
     /** First to all in reach: that a quorum cannot be met must not keep the write from them. */
     private void sendTo(List<Target> targets) {
-        for (boolean inReach : new boolean[] {true, false}) {
+        for (boolean isConnected : new boolean[] {true, false}) {
             for (Target target : targets) {
-                if (shard().canSendTo(target.node()) == inReach) {
+                if (shard().canSendTo(target.node()) == isConnected) {
                     send(target);
                 }
             }
@@ -286,124 +298,125 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void send(Target target) {
-        StoredRecord sent = record;
-        if (sent != null && !hasEnded()) {
-            round = round.with(target, ReplicaState.PENDING);
+        StoredRecord mergedRecord = record;
+        if (mergedRecord != null && !hasEnded()) {
+            round = round.withState(target, ReplicaState.PENDING);
             if (delta != null && target.isPrimary() && !target.node().equals(shard().self())) {
-                replicate(target, sent.shared(), delta);
+                replicate(target, mergedRecord.toReplicated(), delta);
             } else {
-                replicate(target, sent.shared());
+                replicate(target, mergedRecord.toReplicated());
             }
         }
     }
 
     /** Fallbacks are asked in the place of those that are silent, whose answers still count. */
     private void onSlowReplies() {
-        if (!answered) {
-            round = round.late();
-            for (NodeId primary : round.deserted()) {
-                if (!primary.equals(self.place())) {
-                    fallBack(primary);
+        if (!hasResponded) {
+            round = round.markPendingTimedOut();
+            for (NodeId primary : round.primariesNeedingFallback()) {
+                if (!primary.equals(self.intendedPrimary())) {
+                    tryFallback(primary);
                 }
             }
         }
     }
 
     /** Has the next fallback take the primary's place; false if there is none. */
-    private boolean fallBack(NodeId primary) {
-        Target standIn = WritePlan.standInFor(shard(), primary, round);
-        if (standIn != null) {
-            shard().happened(Event.WRITE_FELL_BACK);
-            send(standIn);
+    private boolean tryFallback(NodeId primary) {
+        Target fallback = WritePlan.nextFallbackFor(shard(), primary, round);
+        if (fallback != null) {
+            shard().recordEvent(Event.WRITE_FELL_BACK);
+            send(fallback);
         }
-        return standIn != null;
+        return fallback != null;
     }
 
     @Override
-    public void completed(UpdateOutcome outcome) {
+    public void onCompleted(UpdateOutcome outcome) {
         if (hasEnded()) {
             return;
         }
         switch (outcome) {
-            case UpdateOutcome.Durable _ -> own(ReplicaState.OK);
-            case UpdateOutcome.Failed _ -> own(ReplicaState.FAILED);
-            case UpdateOutcome.Refused rejection ->
-                    reject(new WriteOutcome.Refused(rejection.reason()));
-            case UpdateOutcome.Rejected rejected -> rejected(rejected.cause());
+            case UpdateOutcome.Durable _ -> onLocalResult(ReplicaState.OK);
+            case UpdateOutcome.Failed _ -> onLocalResult(ReplicaState.FAILED);
+            case UpdateOutcome.InvalidWrite rejection ->
+                    reject(new WriteOutcome.Rejected(rejection.reason()));
+            case UpdateOutcome.Rejected rejected -> onStorageRejected(rejected.cause());
         }
     }
 
-    private void own(ReplicaState state) {
+    private void onLocalResult(ReplicaState state) {
         if (round.targetOf(self.node()).equals(self)) {
-            heard(self.node(), state);
+            onReplicaResult(self.node(), state);
         }
     }
 
-    private void rejected(UpdateOutcome.Cause cause) {
+    private void onStorageRejected(UpdateOutcome.Cause cause) {
         long remainingNanos = remainingNanos();
-        if (redirect != null && redirect.handles(cause, remainingNanos)) {
-            end();
+        if (redirect != null && redirect.shouldForward(cause, remainingNanos)) {
+            endWithoutResult();
             redirect.forward(cause, remainingNanos);
             return;
         }
         switch (cause) {
             case OVERLOADED -> reject(Failure.Overloaded.OVERLOADED);
             case FULL -> reject(Failure.StorageFull.FULL);
-            case EXPIRED -> unwanted();
-            case DIVERGED -> own(ReplicaState.FAILED);
+            case EXPIRED -> onDroppedByStorage();
+            case DIVERGED -> onLocalResult(ReplicaState.FAILED);
             case CLOSED ->
                     reject(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
         }
     }
 
-    private void unwanted() {
+    private void onDroppedByStorage() {
         if (remainingNanos() > 0) {
-            shard().happened(Event.REQUEST_SHED);
+            shard().recordEvent(Event.REQUEST_SHED);
             reject(Failure.Overloaded.OVERLOADED);
         } else {
-            expired();
+            onDeadline();
         }
     }
 
     private void reject(WriteOutcome outcome) {
-        end();
+        endWithoutResult();
         listener().accept(outcome);
     }
 
     @Override
-    protected void heard(NodeId node, ReplicaState state) {
-        tracer().heard(node, state);
+    protected void onReplicaResult(NodeId node, ReplicaState state) {
+        tracer().recordReply(node, state);
         if (state == ReplicaState.OK && !node.equals(self.node())) {
             long nowNanos = shard().environment().nanos();
-            coordinator.peerWriteTime().stored(node, nowNanos);
-            if (!hasPeerStored) {
-                hasPeerStored = true;
-                coordinator.peerWriteTime().add(nowNanos - sentNanos);
+            coordinator.peerWriteLatency().recordAck(node, nowNanos);
+            if (!hasPeerAcknowledged) {
+                hasPeerAcknowledged = true;
+                coordinator.peerWriteLatency().recordLatency(nowNanos - sentNanos);
             }
         }
-        NodeId primary = round.targetOf(node).place();
-        round = round.with(node, state);
-        if (round.deserted().contains(primary) && (answered || !fallBack(primary))) {
-            keepHint(primary);
+        NodeId primary = round.targetOf(node).intendedPrimary();
+        round = round.withState(node, state);
+        if (round.primariesNeedingFallback().contains(primary)
+                && (hasResponded || !tryFallback(primary))) {
+            storeHint(primary);
         }
-        settle();
+        checkQuorum();
     }
 
-    private void settle() {
+    private void checkQuorum() {
         if (hasEnded()) {
             return;
         }
-        if (!answered) {
+        if (!hasResponded) {
             switch (round.progress()) {
                 case PENDING -> {}
-                case MET -> answer(written());
+                case MET -> respond(outcomeAfterQuorum());
                 case IMPOSSIBLE -> {
-                    shard().happened(Event.QUORUM_IMPOSSIBLE);
-                    answer(round.notMet(Failure.Outcome.UNKNOWN));
+                    shard().recordEvent(Event.QUORUM_IMPOSSIBLE);
+                    respond(round.quorumNotMet(Failure.Outcome.UNKNOWN));
                 }
             }
         } else if (round.isComplete()) {
-            finish();
+            storeHintsAndEnd();
         }
     }
 
@@ -411,51 +424,54 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      * With a strict quorum, only under the lease: else the ring may have moved on by two steps, and
      * those who acknowledged be none of those that matter any more.
      */
-    private WriteOutcome written() {
-        if (!terms.isSloppy() && !shard().mayServeStrict()) {
-            shard().happened(Event.LEASE_MISSING);
-            return round.notMet(Failure.Outcome.UNKNOWN).withoutLease(shard().self());
+    private WriteOutcome outcomeAfterQuorum() {
+        if (!quorum.isSloppy() && !shard().mayServeStrict()) {
+            shard().recordEvent(Event.LEASE_MISSING);
+            return round.quorumNotMet(Failure.Outcome.UNKNOWN).withExpiredLease(shard().self());
         }
         return new WriteOutcome.Written(
-                answer, round.evidence(shard().self(), shard().epoch()), latestMillis);
+                responseContext, round.receipt(shard().self(), shard().epoch()), latestMillis);
     }
 
     @Override
-    protected void expired() {
-        if (!answered) {
-            shard().happened(Event.REQUEST_TIMED_OUT);
-            answered = true;
-            round = round.late();
-            listener().accept(round.notMet(Failure.Outcome.UNKNOWN));
+    protected void onDeadline() {
+        if (!hasResponded) {
+            shard().recordEvent(Event.REQUEST_TIMED_OUT);
+            hasResponded = true;
+            round = round.markPendingTimedOut();
+            listener().accept(round.quorumNotMet(Failure.Outcome.UNKNOWN));
         }
-        finish();
+        storeHintsAndEnd();
     }
 
-    private void answer(WriteOutcome outcome) {
-        answered = true;
+    private void respond(WriteOutcome outcome) {
+        hasResponded = true;
         listener().accept(outcome);
-        if (!hasEnded() && (round.isComplete() || !shard().inProgress().mayLinger(this))) {
-            finish();
+        if (!hasEnded()
+                && (round.isComplete() || !shard().activeOperations().tryAwaitLateReplies(this))) {
+            storeHintsAndEnd();
         }
     }
 
     /** Leaves a hint for every primary whose place is not filled, and ends. */
-    private void finish() {
+    private void storeHintsAndEnd() {
         for (NodeId primary : round.primaries()) {
-            if (!round.isFilled(primary)) {
-                keepHint(primary);
+            if (!round.isPositionFilled(primary)) {
+                storeHint(primary);
             }
         }
-        end();
-        shard().inProgress().lingersNoMore(this);
+        endWithoutResult();
+        shard().activeOperations().stopAwaitingLateReplies(this);
     }
 
-    private void keepHint(NodeId primary) {
-        StoredRecord kept = record;
-        if (kept != null && !hinted.contains(primary) && !primary.equals(self.node())) {
-            hinted.add(primary);
-            tracer().noted(primary, "hint");
-            coordinator.hintKeeping().keep(primary, key(), kept);
+    private void storeHint(NodeId primary) {
+        StoredRecord mergedRecord = record;
+        if (mergedRecord != null
+                && !hintedPrimaries.contains(primary)
+                && !primary.equals(self.node())) {
+            hintedPrimaries.add(primary);
+            tracer().recordAction(primary, "hint");
+            coordinator.hintWriter().store(primary, key(), mergedRecord);
         }
     }
 }

@@ -22,35 +22,38 @@ final class WritePlan {
      *
      * @param self this node as a primary, or the primary for which it stands in
      */
-    static Round of(ShardContext shard, Key key, QuorumSpec terms, Target self) {
-        Round plan = Round.of(shard.rings().writeLists(key, terms.copies()), terms);
-        Target own = plan.primaries().contains(self.node()) ? Target.primary(self.node()) : self;
-        plan = plan.with(own, ReplicaState.PENDING);
+    static Round of(ShardContext shard, Key key, QuorumSpec quorum, Target self) {
+        Round plan =
+                Round.of(shard.rings().writePreferenceLists(key, quorum.maxReplicaCount()), quorum);
+        Target localTarget =
+                plan.primaries().contains(self.node()) ? Target.primary(self.node()) : self;
+        plan = plan.withState(localTarget, ReplicaState.PENDING);
         for (NodeId primary : plan.primaries()) {
-            if (!primary.equals(own.place())) {
-                Target standIn = isThere(shard, primary) ? null : standInFor(shard, primary, plan);
-                Target target = standIn == null ? Target.primary(primary) : standIn;
-                plan = plan.with(target, ReplicaState.PENDING);
+            if (!primary.equals(localTarget.intendedPrimary())) {
+                Target fallback =
+                        isAvailable(shard, primary) ? null : nextFallbackFor(shard, primary, plan);
+                Target target = fallback == null ? Target.primary(primary) : fallback;
+                plan = plan.withState(target, ReplicaState.PENDING);
             }
         }
         return plan;
     }
 
-    static boolean isThere(ShardContext shard, NodeId node) {
-        return node.equals(shard.self()) || shard.isInReach(node);
+    static boolean isAvailable(ShardContext shard, NodeId node) {
+        return node.equals(shard.self()) || shard.isResponsive(node);
     }
 
     /** The next fallback for the primary, or null if there is none. */
-    static @Nullable Target standInFor(ShardContext shard, NodeId primary, Round plan) {
-        return shard.takesHints()
-                ? plan.standInFor(primary, node -> mayStandIn(shard, node))
+    static @Nullable Target nextFallbackFor(ShardContext shard, NodeId primary, Round plan) {
+        return shard.areHintsEnabled()
+                ? plan.nextFallbackFor(primary, node -> canBeFallback(shard, node))
                 : null;
     }
 
     /** One that comes or goes may be gone before it has brought away what it was to keep. */
-    private static boolean mayStandIn(ShardContext shard, NodeId node) {
-        return shard.rings().topology().isSettledMember(node)
+    private static boolean canBeFallback(ShardContext shard, NodeId node) {
+        return shard.rings().topology().isActiveInAllRings(node)
                 && !node.equals(shard.self())
-                && shard.isInReach(node);
+                && shard.isResponsive(node);
     }
 }

@@ -26,21 +26,21 @@ final class WriteRedirect {
     private final Coordinator coordinator;
     private final ShardContext shard;
     private final PutRequest request;
-    private final QuorumSpec terms;
+    private final QuorumSpec quorum;
     private final Consumer<WriteOutcome> listener;
 
     /** Volatile because the storage writer's thread checks whether the write was withdrawn. */
-    private volatile @Nullable NodeId substitute;
+    private volatile @Nullable NodeId newCoordinator;
 
     WriteRedirect(
             Coordinator coordinator,
             PutRequest request,
-            QuorumSpec terms,
+            QuorumSpec quorum,
             Consumer<WriteOutcome> listener) {
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.request = request;
-        this.terms = terms;
+        this.quorum = quorum;
         this.listener = listener;
     }
 
@@ -53,32 +53,32 @@ final class WriteRedirect {
     }
 
     /** Asks the local storage to drop the write, if another primary can coordinate it. */
-    void withdraw(List<NodeId> primaries) {
+    void withdrawLocalWrite(List<NodeId> primaries) {
         List<NodeId> reachable =
                 primaries.stream()
-                        .filter(node -> !node.equals(shard.self()) && shard.isInReach(node))
+                        .filter(node -> !node.equals(shard.self()) && shard.isResponsive(node))
                         .toList();
-        substitute = coordinator.peerWriteTime().latestToStore(reachable);
+        newCoordinator = coordinator.peerWriteLatency().lastToAcknowledge(reachable);
         if (isWithdrawn()) {
-            shard.engine().dropUnwanted(request.key());
+            shard.engine().dropAbandonedUpdate(request.key());
         }
     }
 
     boolean isWithdrawn() {
-        return substitute != null;
+        return newCoordinator != null;
     }
 
     /** Whether a write that the local storage rejected for this reason should be forwarded. */
-    boolean handles(UpdateOutcome.Cause cause, long remainingNanos) {
+    boolean shouldForward(UpdateOutcome.Cause cause, long remainingNanos) {
         return cause == UpdateOutcome.Cause.CLOSED
                 || (cause == UpdateOutcome.Cause.EXPIRED && isWithdrawn() && remainingNanos > 0);
     }
 
     void forward(UpdateOutcome.Cause cause, long remainingNanos) {
         if (cause == UpdateOutcome.Cause.CLOSED) {
-            coordinator.forward(request.within(remainingNanos), terms, listener);
+            coordinator.forward(request.withTimeout(remainingNanos), quorum, listener);
         } else {
-            forwardTo(Objects.requireNonNull(substitute), remainingNanos);
+            forwardTo(Objects.requireNonNull(newCoordinator), remainingNanos);
         }
     }
 
@@ -87,13 +87,14 @@ final class WriteRedirect {
         long minimumMillis =
                 coordinator
                         .clock()
-                        .leastFor(shard.environment().wallMillis(), request.latestMillis());
+                        .minTimestamp(
+                                shard.environment().wallMillis(), request.latestWriteMillis());
         long deadline = shard.environment().nanos() + remainingNanos;
         new ForwardOperation(
                         coordinator,
-                        request.within(remainingNanos).after(minimumMillis),
-                        terms,
-                        shard.rings().replicas(request.key(), terms.n()),
+                        request.withTimeout(remainingNanos).withLatestWriteMillis(minimumMillis),
+                        quorum,
+                        shard.rings().readPreferenceList(request.key(), quorum.n()),
                         List.of(replica),
                         outcome -> onOutcome(outcome, deadline - shard.environment().nanos()))
                 .start();
@@ -102,15 +103,15 @@ final class WriteRedirect {
     /** If the other replica did nothing, the write waits for the local storage after all. */
     private void onOutcome(WriteOutcome outcome, long remainingNanos) {
         if (outcome instanceof WriteOutcome.Written(_, _, Long millis) && millis != null) {
-            coordinator.clock().issued(millis);
+            coordinator.clock().recordIssued(millis);
         }
-        if (didNothing(outcome)
+        if (wasNotApplied(outcome)
                 && remainingNanos > 0
-                && coordinator.isReplica(request.key(), terms.n())) {
+                && coordinator.isReplica(request.key(), quorum.n())) {
             coordinator.write(
-                    request.within(remainingNanos),
+                    request.withTimeout(remainingNanos),
                     Target.primary(shard.self()),
-                    terms,
+                    quorum,
                     false,
                     listener);
         } else {
@@ -118,11 +119,11 @@ final class WriteRedirect {
         }
     }
 
-    private static boolean didNothing(WriteOutcome outcome) {
+    private static boolean wasNotApplied(WriteOutcome outcome) {
         return outcome instanceof Failure.StorageFull
                 || outcome instanceof Failure.Overloaded
                 || outcome instanceof Failure.NoLease
-                || (outcome instanceof Failure.QuorumNotMet missed
-                        && missed.outcome() == Failure.Outcome.NOTHING_DONE);
+                || (outcome instanceof Failure.QuorumNotMet failure
+                        && failure.outcome() == Failure.Outcome.NOTHING_DONE);
     }
 }

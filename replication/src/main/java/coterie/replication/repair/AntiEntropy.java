@@ -35,90 +35,93 @@ import org.jspecify.annotations.Nullable;
 public final class AntiEntropy {
 
     /** The most exchanges of one shard in progress. */
-    static final int MAX_EXCHANGES = 64;
+    static final int MAX_SESSIONS = 64;
 
     /** The most of them that have gone beyond the roots. */
-    static final int MAX_COSTLY = 4;
+    static final int MAX_ADMITTED_SESSIONS = 4;
 
     /** How often what is owed is tried again. */
     static final long RETRY_NANOS = 3_000_000_000L;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private final RepairContext repair;
+    private final RepairContext repairContext;
     private final ShardContext shard;
     private final List<PartitionId> partitions;
-    private final Map<PartitionPeer, Partnership> partnerships = new TreeMap<>();
-    private final SequencedSet<PartitionPeer> urgent = new LinkedHashSet<>();
-    private final Deque<PartitionPeer> scheduled = new ArrayDeque<>();
-    private final Set<PartitionPeer> running = new TreeSet<>();
-    private final Map<PartitionPeer, Runnable> waitingForRoom = new LinkedHashMap<>();
-    private final Map<PartitionId, PartitionPeer> costly = new TreeMap<>();
-    private final DroppedHintRepair missedHints;
-    private long attempts;
-    private Set<PartitionPeer> unfinished = new TreeSet<>();
-    private volatile boolean hasPartners;
+    private final Map<PartitionPeer, PairState> pairStates = new TreeMap<>();
+    private final SequencedSet<PartitionPeer> urgentPairs = new LinkedHashSet<>();
+    private final Deque<PartitionPeer> scheduledPairs = new ArrayDeque<>();
+    private final Set<PartitionPeer> runningPairs = new TreeSet<>();
+    private final Map<PartitionPeer, Runnable> awaitingAdmission = new LinkedHashMap<>();
+    private final Map<PartitionId, PartitionPeer> admittedByPartition = new TreeMap<>();
+    private final DroppedHintRepair droppedHintRepair;
+    private long sessionCounter;
+    private Set<PartitionPeer> unfinishedPairs = new TreeSet<>();
+    private volatile boolean hasPeers;
     private volatile AntiEntropyStatus status = AntiEntropyStatus.NONE;
 
     /**
      * @param partitions those of the shard
      */
     public AntiEntropy(
-            RepairContext repair, DroppedHintRepair missedHints, List<PartitionId> partitions) {
-        this.repair = repair;
-        this.shard = repair.shard();
+            RepairContext repairContext,
+            DroppedHintRepair droppedHintRepair,
+            List<PartitionId> partitions) {
+        this.repairContext = repairContext;
+        this.shard = repairContext.shard();
         this.partitions = partitions;
-        this.missedHints = missedHints;
-        meet();
+        this.droppedHintRepair = droppedHintRepair;
+        rebuildPairs();
     }
 
-    private void meet() {
-        Map<PartitionPeer, Partnership> before = new TreeMap<>(partnerships);
-        partnerships.clear();
+    private void rebuildPairs() {
+        Map<PartitionPeer, PairState> previous = new TreeMap<>(pairStates);
+        pairStates.clear();
         for (PartitionId partition : partitions) {
-            List<NodeId> replicas = shard.holders().now(partition);
+            List<NodeId> replicas = shard.placement().readReplicas(partition);
             for (NodeId peer : replicas) {
-                CommonRecords common = CommonRecords.of(partition, replicas, shard.self(), peer);
-                if (common != null) {
+                CommonRecords commonRecords =
+                        CommonRecords.of(partition, replicas, shard.self(), peer);
+                if (commonRecords != null) {
                     PartitionPeer pair = new PartitionPeer(partition, peer);
-                    partnerships.put(pair, new Partnership(common, before.get(pair)));
+                    pairStates.put(pair, new PairState(commonRecords, previous.get(pair)));
                 }
             }
         }
-        hasPartners = !partnerships.isEmpty();
+        hasPeers = !pairStates.isEmpty();
     }
 
     /**
      * The shard goes by another epoch: what was verified was verified by the replicas of then, and
      * a round that is in progress begins again with those of now.
      */
-    public void ringChanged() {
-        meet();
-        urgent.clear();
-        scheduled.clear();
-        missedHints.ringChanged();
-        repair.completeness().ringChanged();
+    public void onRingChanged() {
+        rebuildPairs();
+        urgentPairs.clear();
+        scheduledPairs.clear();
+        droppedHintRepair.onRingChanged();
+        repairContext.dataLossTracker().onRingChanged();
         if (status.running()) {
             startRound(status.round());
         }
-        pursueOwed();
+        runPendingRepairs();
     }
 
     /** The repair state of one partition with one peer. */
-    private static final class Partnership {
-        private final CommonRecords common;
-        private long lastAttempt;
-        private RepairSession.@Nullable Ending lastEnding;
-        private RepairSession.@Nullable Result verified;
+    private static final class PairState {
+        private final CommonRecords commonRecords;
+        private long lastSessionNumber;
+        private RepairSession.@Nullable Outcome lastOutcome;
+        private RepairSession.@Nullable Result lastVerifiedSession;
         private long verifiedAtMillis;
 
         /** What was told of the pair before is still told, but proves nothing any more. */
-        Partnership(CommonRecords common, @Nullable Partnership before) {
-            this.common = common;
-            if (before != null) {
-                lastAttempt = before.lastAttempt;
-                lastEnding = before.lastEnding;
-                verifiedAtMillis = before.verifiedAtMillis;
+        PairState(CommonRecords commonRecords, @Nullable PairState previous) {
+            this.commonRecords = commonRecords;
+            if (previous != null) {
+                lastSessionNumber = previous.lastSessionNumber;
+                lastOutcome = previous.lastOutcome;
+                verifiedAtMillis = previous.verifiedAtMillis;
             }
         }
     }
@@ -126,71 +129,73 @@ public final class AntiEntropy {
     /** Notes what is owed after an empty start, and begins with what is owed at all. */
     public void start() {
         for (PartitionId partition : partitions) {
-            if (shard.holders().isOne(partition, shard.self())) {
+            if (shard.placement().isReplica(partition, shard.self())) {
                 shard.engine()
-                        .tree(
+                        .readTreeNode(
                                 TreeQuery.root(partition, 1),
                                 view -> {
                                     if (view != null && !view.trusted()) {
-                                        repair.rebuild().whole(partition);
+                                        repairContext.treeRebuilder().rebuildPartition(partition);
                                     }
                                 });
             }
         }
-        repair.completeness().ringChanged();
-        pursueOwedAgain();
+        repairContext.dataLossTracker().onRingChanged();
+        retryPendingRepairsPeriodically();
     }
 
-    private static PendingRepair owed(PartitionPeer pair) {
-        return new PendingRepair(pair.partition(), pair.peer(), PendingRepair.Reason.EMPTY_START);
+    private static PendingRepair dataLossRepair(PartitionPeer pair) {
+        return new PendingRepair(
+                pair.partition(), pair.peer(), PendingRepair.Reason.POSSIBLE_DATA_LOSS);
     }
 
     /**
      * Notes what is owed since this shard started empty, or turned out to have forgotten something.
      * Again, if the disk failed to take it.
      */
-    private void acknowledgeStart() {
-        if (shard.engine().startedEmpty()) {
-            Set<PendingRepair> all = new TreeSet<>();
-            partnerships.keySet().forEach(pair -> all.add(owed(pair)));
+    private void recordDataLossRepairs() {
+        if (shard.engine().mayHaveLostData()) {
+            Set<PendingRepair> repairs = new TreeSet<>();
+            pairStates.keySet().forEach(pair -> repairs.add(dataLossRepair(pair)));
             for (PartitionId partition : partitions) {
-                List<NodeId> toBe = shard.holders().besides(partition);
-                if (toBe.contains(shard.self())) {
-                    toBe.forEach(peer -> all.add(owed(new PartitionPeer(partition, peer))));
-                    all.remove(owed(new PartitionPeer(partition, shard.self())));
+                List<NodeId> extraWriteReplicas = shard.placement().extraWriteReplicas(partition);
+                if (extraWriteReplicas.contains(shard.self())) {
+                    extraWriteReplicas.forEach(peer ->
+                            repairs.add(dataLossRepair(new PartitionPeer(partition, peer))));
+                    repairs.remove(dataLossRepair(new PartitionPeer(partition, shard.self())));
                 }
             }
             shard.engine()
-                    .change(
-                            new PendingRepairChange.AcknowledgeStart(List.copyOf(all)),
-                            this::pursueOwed);
+                    .updatePendingRepairs(
+                            new PendingRepairChange.AcknowledgeDataLoss(List.copyOf(repairs)),
+                            this::runPendingRepairs);
         }
     }
 
-    private void pursueOwedAgain() {
-        acknowledgeStart();
-        repair.completeness().passOn();
-        pursueOwed();
+    private void retryPendingRepairsPeriodically() {
+        recordDataLossRepairs();
+        repairContext.dataLossTracker().reschedulePendingRepairs();
+        runPendingRepairs();
         long jitter = shard.environment().random().nextLong(RETRY_NANOS / 4);
-        shard.environment().after(RETRY_NANOS + jitter, this::pursueOwedAgain);
+        shard.environment().schedule(RETRY_NANOS + jitter, this::retryPendingRepairsPeriodically);
     }
 
     /** A peer is there again. */
-    public void back() {
-        pursueOwed();
+    public void onPeerReachable() {
+        runPendingRepairs();
     }
 
-    private void pursueOwed() {
-        for (PendingRepair owed : shard.engine().owed().keySet()) {
-            PartitionPeer pair = new PartitionPeer(owed.partition(), owed.peer());
-            if (owed.reason() == PendingRepair.Reason.EMPTY_START
-                    && partnerships.containsKey(pair)
-                    && shard.isInReach(pair.peer())) {
-                urgent.add(pair);
+    private void runPendingRepairs() {
+        for (PendingRepair pendingRepair : shard.engine().pendingRepairs().keySet()) {
+            PartitionPeer pair = new PartitionPeer(pendingRepair.partition(), pendingRepair.peer());
+            if (pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
+                    && pairStates.containsKey(pair)
+                    && shard.isResponsive(pair.peer())) {
+                urgentPairs.add(pair);
             }
         }
-        missedHints.pursue();
-        proceed();
+        droppedHintRepair.checkPendingRepairs();
+        startSessions();
     }
 
     /**
@@ -199,178 +204,185 @@ public final class AntiEntropy {
      */
     boolean isVerifiedWithAll(PartitionId partition, long withinMillis) {
         long now = shard.environment().nanos();
-        boolean withAll = true;
-        for (NodeId replica : shard.holders().now(partition)) {
+        boolean allVerified = true;
+        for (NodeId replica : shard.placement().readReplicas(partition)) {
             PartitionPeer pair = new PartitionPeer(partition, replica);
-            Partnership partnership = partnerships.get(pair);
-            if (partnership == null) {
+            PairState state = pairStates.get(pair);
+            if (state == null) {
                 continue;
             }
-            RepairSession.Result verified = partnership.verified;
+            RepairSession.Result lastVerifiedSession = state.lastVerifiedSession;
             boolean isRecent =
-                    verified != null
-                            && now - verified.askedAtNanos() < withinMillis * NANOS_PER_MILLI;
+                    lastVerifiedSession != null
+                            && now - lastVerifiedSession.startedAtNanos()
+                                    < withinMillis * NANOS_PER_MILLI;
             if (!isRecent) {
-                withAll = false;
-                if (shard.isInReach(replica)) {
-                    urgent.add(pair);
+                allVerified = false;
+                if (shard.isResponsive(replica)) {
+                    urgentPairs.add(pair);
                 }
             }
         }
-        proceed();
-        return withAll;
+        startSessions();
+        return allVerified;
     }
 
     /** Begins a round, in the place of the one that may be in progress. */
     public void startRound(int round) {
-        unfinished = new TreeSet<>(partnerships.keySet());
-        scheduled.clear();
-        partnerships.entrySet().stream()
-                .sorted(Comparator.comparingLong(entry -> entry.getValue().lastAttempt))
-                .forEach(entry -> scheduled.add(entry.getKey()));
-        publish(new AntiEntropyStatus(round, true, 0, partnerships.size(), 0, 0), 0, 0);
-        proceed();
+        unfinishedPairs = new TreeSet<>(pairStates.keySet());
+        scheduledPairs.clear();
+        pairStates.entrySet().stream()
+                .sorted(Comparator.comparingLong(entry -> entry.getValue().lastSessionNumber))
+                .forEach(entry -> scheduledPairs.add(entry.getKey()));
+        publishStatus(new AntiEntropyStatus(round, true, 0, pairStates.size(), 0, 0), 0, 0);
+        startSessions();
     }
 
-    private void proceed() {
-        List<PartitionPeer> urgentLater = new ArrayList<>();
-        List<PartitionPeer> later = new ArrayList<>();
-        while (running.size() < MAX_EXCHANGES) {
-            boolean isUrgent = !urgent.isEmpty();
-            PartitionPeer pair = next();
+    private void startSessions() {
+        List<PartitionPeer> deferredUrgent = new ArrayList<>();
+        List<PartitionPeer> deferred = new ArrayList<>();
+        while (runningPairs.size() < MAX_SESSIONS) {
+            boolean isUrgent = !urgentPairs.isEmpty();
+            PartitionPeer pair = pollNextPair();
             if (pair == null) {
                 break;
             }
-            if (running.contains(pair)) {
-                (isUrgent ? urgentLater : later).add(pair);
-            } else if (shard.isInReach(pair.peer())) {
-                exchange(pair);
+            if (runningPairs.contains(pair)) {
+                (isUrgent ? deferredUrgent : deferred).add(pair);
+            } else if (shard.isResponsive(pair.peer())) {
+                startSession(pair);
             } else {
-                over(pair, RepairSession.Ending.UNREACHABLE);
+                markFinished(pair, RepairSession.Outcome.UNREACHABLE);
             }
         }
         // However often a pair is asked for while it is compared, it is compared once more.
-        urgent.addAll(urgentLater);
-        scheduled.addAll(later);
+        urgentPairs.addAll(deferredUrgent);
+        scheduledPairs.addAll(deferred);
     }
 
-    private @Nullable PartitionPeer next() {
-        return urgent.isEmpty() ? scheduled.poll() : urgent.removeFirst();
+    private @Nullable PartitionPeer pollNextPair() {
+        return urgentPairs.isEmpty() ? scheduledPairs.poll() : urgentPairs.removeFirst();
     }
 
-    private Partnership partnership(PartitionPeer pair) {
-        Partnership partnership = partnerships.get(pair);
-        if (partnership == null) {
+    private PairState stateOf(PartitionPeer pair) {
+        PairState state = pairStates.get(pair);
+        if (state == null) {
             throw new IllegalArgumentException("nothing in common: " + pair);
         }
-        return partnership;
+        return state;
     }
 
-    private void exchange(PartitionPeer pair) {
-        running.add(pair);
+    private void startSession(PartitionPeer pair) {
+        runningPairs.add(pair);
         Epoch epoch = shard.epoch();
-        Partnership partnership = partnership(pair);
-        partnership.lastAttempt = ++attempts;
+        PairState state = stateOf(pair);
+        state.lastSessionNumber = ++sessionCounter;
         new RepairSession(
-                        repair,
-                        partnership.common,
-                        later -> letsOn(pair, later),
-                        result -> ended(pair, epoch, result))
+                        repairContext,
+                        state.commonRecords,
+                        onAdmitted -> admitOrEnqueue(pair, onAdmitted),
+                        result -> onSessionEnded(pair, epoch, result))
                 .start();
     }
 
-    private boolean letsOn(PartitionPeer pair, Runnable later) {
-        boolean hasTurn = pair.equals(costly.get(pair.partition())) || takesRoom(pair);
-        if (!hasTurn) {
-            waitingForRoom.put(pair, later);
+    private boolean admitOrEnqueue(PartitionPeer pair, Runnable onAdmitted) {
+        boolean isAdmitted =
+                pair.equals(admittedByPartition.get(pair.partition())) || tryAdmit(pair);
+        if (!isAdmitted) {
+            awaitingAdmission.put(pair, onAdmitted);
         }
-        return hasTurn;
+        return isAdmitted;
     }
 
     /** One of a partition at a time, for what one peer brings another one need not bring again. */
-    private boolean takesRoom(PartitionPeer pair) {
-        return costly.size() < MAX_COSTLY && costly.putIfAbsent(pair.partition(), pair) == null;
+    private boolean tryAdmit(PartitionPeer pair) {
+        return admittedByPartition.size() < MAX_ADMITTED_SESSIONS
+                && admittedByPartition.putIfAbsent(pair.partition(), pair) == null;
     }
 
-    private void letOn() {
-        for (PartitionPeer pair : List.copyOf(waitingForRoom.keySet())) {
+    private void admitWaiting() {
+        for (PartitionPeer pair : List.copyOf(awaitingAdmission.keySet())) {
             // One that is let on may end at once, and let on others before this loop comes to them.
-            if (waitingForRoom.containsKey(pair) && takesRoom(pair)) {
-                waitingForRoom.remove(pair).run();
+            if (awaitingAdmission.containsKey(pair) && tryAdmit(pair)) {
+                awaitingAdmission.remove(pair).run();
             }
         }
     }
 
-    private void ended(PartitionPeer pair, Epoch epoch, RepairSession.Result result) {
-        running.remove(pair);
-        costly.remove(pair.partition(), pair);
+    private void onSessionEnded(PartitionPeer pair, Epoch epoch, RepairSession.Result result) {
+        runningPairs.remove(pair);
+        admittedByPartition.remove(pair.partition(), pair);
         if (!epoch.equals(shard.epoch())) {
-            shard.happened(Event.EXCHANGE_FAILED);
-        } else if (result.ending() == RepairSession.Ending.VERIFIED) {
-            long ageMillis = (shard.environment().nanos() - result.askedAtNanos()) / 1_000_000;
-            partnership(pair).verified = result;
-            partnership(pair).verifiedAtMillis = shard.environment().wallMillis() - ageMillis;
-            shard.happened(Event.EXCHANGE_VERIFIED);
-            settle(pair, result.commit());
+            shard.recordEvent(Event.REPAIR_SESSION_FAILED);
+        } else if (result.outcome() == RepairSession.Outcome.VERIFIED) {
+            long ageMillis = (shard.environment().nanos() - result.startedAtNanos()) / 1_000_000;
+            stateOf(pair).lastVerifiedSession = result;
+            stateOf(pair).verifiedAtMillis = shard.environment().wallMillis() - ageMillis;
+            shard.recordEvent(Event.REPAIR_SESSION_VERIFIED);
+            clearPendingRepair(pair, result.verifiedCommit());
         } else {
-            shard.happened(Event.EXCHANGE_FAILED);
+            shard.recordEvent(Event.REPAIR_SESSION_FAILED);
         }
-        publish(status, result.repaired(), result.falseRepairs());
+        publishStatus(status, result.repairedCount(), result.alreadyEqualCount());
         if (epoch.equals(shard.epoch())) {
-            over(pair, result.ending());
+            markFinished(pair, result.outcome());
         }
-        letOn();
-        proceed();
+        admitWaiting();
+        startSessions();
     }
 
-    private void settle(PartitionPeer pair, long commit) {
-        PendingRepair owed = owed(pair);
-        if (shard.engine().owed().containsKey(owed)) {
-            shard.engine().change(new PendingRepairChange.Settle(owed, commit), () -> {});
+    private void clearPendingRepair(PartitionPeer pair, long commit) {
+        PendingRepair pendingRepair = dataLossRepair(pair);
+        if (shard.engine().pendingRepairs().containsKey(pendingRepair)) {
+            shard.engine()
+                    .updatePendingRepairs(
+                            new PendingRepairChange.MarkRepaired(pendingRepair, commit), () -> {});
         }
     }
 
-    private void over(PartitionPeer pair, RepairSession.Ending ending) {
-        partnership(pair).lastEnding = ending;
-        unfinished.remove(pair);
-        publish(status, 0, 0);
+    private void markFinished(PartitionPeer pair, RepairSession.Outcome outcome) {
+        stateOf(pair).lastOutcome = outcome;
+        unfinishedPairs.remove(pair);
+        publishStatus(status, 0, 0);
     }
 
-    private void publish(AntiEntropyStatus before, int moreRepaired, int moreFalse) {
+    private void publishStatus(AntiEntropyStatus previous, int newRepairs, int newFalseRepairs) {
         status =
                 new AntiEntropyStatus(
-                        before.round(),
-                        !unfinished.isEmpty(),
-                        before.exchangesTotal() - unfinished.size(),
-                        before.exchangesTotal(),
-                        before.keysRepaired() + moreRepaired,
-                        before.falseRepairs() + moreFalse);
+                        previous.round(),
+                        !unfinishedPairs.isEmpty(),
+                        previous.exchangesTotal() - unfinishedPairs.size(),
+                        previous.exchangesTotal(),
+                        previous.keysRepaired() + newRepairs,
+                        previous.falseRepairs() + newFalseRepairs);
     }
 
     /**
      * The directory is older than what others remember of it, so it counts as an empty one does,
      * with all that it still holds.
      *
-     * @param durable run once the disk knows that; perhaps more than once
+     * @param onDurable run once the disk knows that; perhaps more than once
      */
-    public void forgot(Runnable durable) {
-        Environment.Timer again = shard.environment().after(RETRY_NANOS, () -> forgot(durable));
+    public void onRollbackDetected(Runnable onDurable) {
+        Environment.Timer retryTimer =
+                shard.environment().schedule(RETRY_NANOS, () -> onRollbackDetected(onDurable));
         shard.engine()
-                .change(
-                        new PendingRepairChange.Forgot(),
+                .updatePendingRepairs(
+                        new PendingRepairChange.RecordRollback(),
                         () -> {
-                            again.cancel();
-                            acknowledgeStart();
-                            durable.run();
+                            retryTimer.cancel();
+                            recordDataLossRepairs();
+                            onDurable.run();
                         });
     }
 
     /** Whether nothing is owed from an empty start; from any thread. */
-    public boolean isProven() {
-        boolean mayOwe = shard.engine().startedEmpty() && hasPartners;
-        return !mayOwe
-                && shard.engine().owed().keySet().stream()
-                        .noneMatch(owed -> owed.reason() == PendingRepair.Reason.EMPTY_START);
+    public boolean isVerified() {
+        boolean hasUnrecordedRepairs = shard.engine().mayHaveLostData() && hasPeers;
+        return !hasUnrecordedRepairs
+                && shard.engine().pendingRepairs().keySet().stream()
+                        .noneMatch(pendingRepair ->
+                                pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS);
     }
 
     /** How far the last round has come; from any thread. */
@@ -379,22 +391,22 @@ public final class AntiEntropy {
     }
 
     /** What is known of each pair, in their order. */
-    public List<PeerRepairStatus> exchanges() {
-        List<PeerRepairStatus> all = new ArrayList<>(partnerships.size());
-        partnerships.forEach((pair, partnership) -> {
-            RepairSession.Ending ending = partnership.lastEnding;
-            all.add(
+    public List<PeerRepairStatus> peerStatuses() {
+        List<PeerRepairStatus> statuses = new ArrayList<>(pairStates.size());
+        pairStates.forEach((pair, state) -> {
+            RepairSession.Outcome outcome = state.lastOutcome;
+            statuses.add(
                     new PeerRepairStatus(
                             pair.partition(),
                             pair.peer(),
-                            partnership.verifiedAtMillis,
-                            ending == null ? "" : ending.name()));
+                            state.verifiedAtMillis,
+                            outcome == null ? "" : outcome.apiName()));
         });
-        return all;
+        return statuses;
     }
 
     /** The last exchange with the peer that verified the partition, or null if none has. */
-    RepairSession.@Nullable Result lastVerified(PartitionPeer pair) {
-        return partnership(pair).verified;
+    RepairSession.@Nullable Result lastVerifiedSession(PartitionPeer pair) {
+        return stateOf(pair).lastVerifiedSession;
     }
 }

@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partition the partition
  * @param peer the other replica
- * @param minCopies the minimum replication factor
+ * @param minReplicaCount the minimum replication factor
  */
-public record CommonRecords(PartitionId partition, NodeId peer, int minCopies) {
+public record CommonRecords(PartitionId partition, NodeId peer, int minReplicaCount) {
 
     /**
      * What two nodes have in common, or null if one of them is no replica.
      *
      * @param replicas all that may be one, in the order of the preference list, at most {@value
-     *     StoredRecord#MAX_COPIES}
+     *     StoredRecord#MAX_REPLICA_COUNT}
      */
     public static @Nullable CommonRecords of(
             PartitionId partition, List<NodeId> replicas, NodeId self, NodeId peer) {
-        int own = replicas.indexOf(self);
-        int others = replicas.indexOf(peer);
-        return own < 0 || others < 0 || own == others
+        int selfIndex = replicas.indexOf(self);
+        int peerIndex = replicas.indexOf(peer);
+        return selfIndex < 0 || peerIndex < 0 || selfIndex == peerIndex
                 ? null
-                : new CommonRecords(partition, peer, Math.max(own, others) + 1);
+                : new CommonRecords(partition, peer, Math.max(selfIndex, peerIndex) + 1);
     }
 }

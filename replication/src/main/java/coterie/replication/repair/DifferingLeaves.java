@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.TreeShape;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -18,33 +18,34 @@ final class DifferingLeaves {
      * So many empty leaves may be listed for each that differs. They are not free: a scan reads the
      * records of fewer copies as well, which these trees leave out.
      */
-    private static final int EMPTY_PER_DIFFERING = 16;
+    private static final int GAP_ALLOWANCE_PER_LEAF = 16;
 
     /** An equal leaf with records counts as so many empty ones. */
-    private static final int EQUAL_AS_EMPTY = 8;
+    private static final int NON_EMPTY_LEAF_COST = 8;
 
     /** A run that is so long goes over no more gaps, since runs are looked at side by side. */
-    private static final int LONG_RUN = TreeShape.MAX_BASE_LEAVES / RepairSession.MAX_RUNS;
+    private static final int LONG_SPAN_LEAVES =
+            TreeShape.MAX_BASE_LEAVES / RepairSession.MAX_CONCURRENT_SEARCHES;
 
     private final BitSet differing = new BitSet();
     private final BitSet equal = new BitSet();
 
-    private final int splits;
+    private final int splitCount;
 
     /**
-     * @param splits of the tree in which the leaves are numbered
+     * @param splitCount of the tree in which the leaves are numbered
      */
-    DifferingLeaves(int splits) {
-        this.splits = splits;
+    DifferingLeaves(int splitCount) {
+        this.splitCount = splitCount;
     }
 
     /** The leaves from the first to before the end may differ. */
-    void differ(int first, int end) {
+    void markDiffering(int first, int end) {
         differing.set(first, end);
     }
 
     /** The leaves from the first to before the end are equal, and may hold records. */
-    void areEqual(int first, int end) {
+    void markEqual(int first, int end) {
         equal.set(first, end);
     }
 
@@ -53,39 +54,39 @@ final class DifferingLeaves {
     }
 
     /** Whether more differ than are equal and may hold records. */
-    boolean areMost() {
+    boolean isMostlyDifferent() {
         return differing.cardinality() > equal.cardinality();
     }
 
     /** Keeps those that differed in an earlier comparison, too. */
-    void retain(DifferingLeaves earlier) {
+    void intersectWith(DifferingLeaves earlier) {
         equal.or(differing);
-        differing.and(splits == earlier.splits ? earlier.differing : new BitSet());
+        differing.and(splitCount == earlier.splitCount ? earlier.differing : new BitSet());
         equal.andNot(differing);
     }
 
     /** All that differ, in order. The first and the last leaf of each run differ. */
-    List<LeafRun> runs() {
-        List<LeafRun> runs = new ArrayList<>();
+    List<LeafSpan> spans() {
+        List<LeafSpan> spans = new ArrayList<>();
         for (int first = differing.nextSetBit(0); first >= 0; ) {
-            LeafRun run = new LeafRun(splits, first, lastOfRun(first));
-            runs.add(run.simplified());
-            first = differing.nextSetBit(run.last() + 1);
+            LeafSpan span = new LeafSpan(splitCount, first, lastLeafOfSpan(first));
+            spans.add(span.withoutSplitsIfPossible());
+            first = differing.nextSetBit(span.last() + 1);
         }
-        return runs;
+        return spans;
     }
 
-    private int lastOfRun(int first) {
+    private int lastLeafOfSpan(int first) {
         int last = first;
-        int spare = 0;
-        for (int leaf = first; leaf < differing.length() && spare >= 0; leaf++) {
+        int gapAllowance = 0;
+        for (int leaf = first; leaf < differing.length() && gapAllowance >= 0; leaf++) {
             if (differing.get(leaf)) {
                 last = leaf;
-                spare += EMPTY_PER_DIFFERING;
-            } else if (leaf - first >= LONG_RUN) {
+                gapAllowance += GAP_ALLOWANCE_PER_LEAF;
+            } else if (leaf - first >= LONG_SPAN_LEAVES) {
                 break;
             } else {
-                spare -= equal.get(leaf) ? EQUAL_AS_EMPTY : 1;
+                gapAllowance -= equal.get(leaf) ? NON_EMPTY_LEAF_COST : 1;
             }
         }
         return last;

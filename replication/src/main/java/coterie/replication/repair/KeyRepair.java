@@ -1,7 +1,7 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.replication.transport.message.PeerReply;
@@ -10,7 +10,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.storage.RecordLookup;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
 import java.util.function.Consumer;
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  *
  * <p>It succeeds once both durably hold everything that either held when it was read.
  */
-final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
+final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
 
     /**
      * Much less than the longest time of a request, so that no version is carried about for longer
@@ -29,22 +29,22 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
      */
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
-    private final Completeness completeness;
+    private final DataLossTracker dataLossTracker;
     private final NodeId peer;
-    private int outstanding;
-    private long bytes;
+    private int pendingWrites;
+    private long transferredBytes;
 
-    KeyRepair(RepairContext repair, Key key, NodeId peer, Consumer<Ending> listener) {
-        super(repair.shard(), key, TIMEOUT_NANOS, listener);
-        this.completeness = repair.completeness();
+    KeyRepair(RepairContext repairContext, Key key, NodeId peer, Consumer<Outcome> listener) {
+        super(repairContext.shard(), key, TIMEOUT_NANOS, listener);
+        this.dataLossTracker = repairContext.dataLossTracker();
         this.peer = peer;
     }
 
     /** How it ended. */
-    enum Ending {
+    enum Outcome {
         REPAIRED,
         /** The two were equal by then. */
-        FALSE,
+        ALREADY_EQUAL,
         /** Neither of them holds anything. */
         ABSENT,
         /** One of them may still lack something. */
@@ -55,74 +55,81 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
         armDeadline();
         call(
                 peer,
-                id -> PeerRequest.Read.ofAll(id, shard().epoch(), key()),
-                there -> shard().engine().read(key(), here -> bringTogether(here, there)),
-                _ -> finish(Ending.FAILED));
+                id -> PeerRequest.Read.requiringFullVerification(id, shard().epoch(), key()),
+                remote -> shard().engine().read(key(), local -> reconcile(local, remote)),
+                _ -> finish(Outcome.FAILED));
     }
 
-    private void bringTogether(RecordLookup here, PeerReply.ReadReply there) {
+    private void reconcile(RecordLookup local, PeerReply.ReadReply remote) {
         if (hasEnded()) {
             return;
         }
-        if (!here.verified()) {
-            completeness.verify(key());
+        if (!local.verified()) {
+            dataLossTracker.recoverRecord(key());
         }
         Siblings merged;
         try {
-            merged = here.siblings().merge(there.record().siblings());
+            merged = local.siblings().merge(remote.record().siblings());
         } catch (DivergedException _) {
-            shard().happened(Event.REPLICAS_DIVERGED);
-            finish(Ending.FAILED);
+            shard().recordEvent(Event.REPLICAS_DIVERGED);
+            finish(Outcome.FAILED);
             return;
         }
-        int copiesHere = here instanceof RecordLookup.Found found ? found.record().copies() : 0;
-        int copies = Math.max(1, Math.max(copiesHere, there.record().copies()));
-        boolean lacksHere = lacks(here.siblings(), copiesHere, merged, copies);
-        boolean lacksThere =
-                lacks(there.record().siblings(), there.record().copies(), merged, copies);
-        bytes = there.record().siblings().sizeBytes() + (lacksThere ? merged.sizeBytes() : 0);
-        outstanding = (lacksHere ? 1 : 0) + (lacksThere ? 1 : 0);
-        if (outstanding == 0) {
-            finish(merged.context().isEmpty() ? Ending.ABSENT : Ending.FALSE);
+        int localReplicaCount =
+                local instanceof RecordLookup.Found found ? found.record().replicaCount() : 0;
+        int replicaCount = Math.max(1, Math.max(localReplicaCount, remote.record().replicaCount()));
+        boolean isLocalStale = isStale(local.siblings(), localReplicaCount, merged, replicaCount);
+        boolean isRemoteStale =
+                isStale(
+                        remote.record().siblings(),
+                        remote.record().replicaCount(),
+                        merged,
+                        replicaCount);
+        transferredBytes =
+                remote.record().siblings().sizeBytes() + (isRemoteStale ? merged.sizeBytes() : 0);
+        pendingWrites = (isLocalStale ? 1 : 0) + (isRemoteStale ? 1 : 0);
+        if (pendingWrites == 0) {
+            finish(merged.context().isEmpty() ? Outcome.ABSENT : Outcome.ALREADY_EQUAL);
         }
-        if (lacksHere) {
+        if (isLocalStale) {
             replicate(
                     Target.primary(shard().self()),
-                    new SharedRecord(there.record().siblings(), copies));
+                    new ReplicatedRecord(remote.record().siblings(), replicaCount));
         }
-        if (lacksThere && !hasEnded()) {
-            replicate(Target.primary(peer), new SharedRecord(merged, copies));
+        if (isRemoteStale && !hasEnded()) {
+            replicate(Target.primary(peer), new ReplicatedRecord(merged, replicaCount));
         }
     }
 
-    private static boolean lacks(Siblings held, int heldCopies, Siblings merged, int copies) {
-        boolean nothingToHold = merged.context().isEmpty();
-        return !nothingToHold && (heldCopies < copies || !held.equals(merged));
+    private static boolean isStale(
+            Siblings stored, int storedReplicaCount, Siblings merged, int replicaCount) {
+        boolean isAbsent = merged.context().isEmpty();
+        return !isAbsent && (storedReplicaCount < replicaCount || !stored.equals(merged));
     }
 
     /** About how many bytes of values were moved. */
-    long bytes() {
-        return bytes;
+    long transferredBytes() {
+        return transferredBytes;
     }
 
     @Override
-    protected void heard(NodeId node, ReplicaState state) {
-        outstanding--;
+    protected void onReplicaResult(NodeId node, ReplicaState state) {
+        pendingWrites--;
         if (state != ReplicaState.OK) {
-            finish(Ending.FAILED);
-        } else if (outstanding == 0) {
-            finish(Ending.REPAIRED);
+            finish(Outcome.FAILED);
+        } else if (pendingWrites == 0) {
+            finish(Outcome.REPAIRED);
         }
     }
 
     /** Two replicas are compared by one ring alone: the exchange begins again. */
     @Override
-    protected void ringChanged() {
-        finish(Ending.FAILED);
+    protected void onRingChanged() {
+        finish(Outcome.FAILED);
     }
 
     @Override
-    protected void expired() {
-        finish(Ending.FAILED);
+    protected void onDeadline() {
+        finish(Outcome.FAILED);
     }
 }

@@ -16,9 +16,9 @@ final class KeyRepairBatch {
     private static final int MAX_IN_FLIGHT = 64;
 
     /** What a key costs besides its values. */
-    private static final long KEY_BYTES = 512;
+    private static final long KEY_OVERHEAD_BYTES = 512;
 
-    private final RepairContext repair;
+    private final RepairContext repairContext;
     private final NodeId peer;
     private final Deque<Key> waiting;
     private final Consumer<KeyRepairBatch> listener;
@@ -28,95 +28,105 @@ final class KeyRepairBatch {
      * What the next key is taken to cost, since a peer's lists name no sizes. It rises at once with
      * a large record, and sinks by a quarter with each small one.
      */
-    private long expectedBytes = SendWindow.BYTES;
+    private long expectedBytes = SendWindow.MAX_BYTES;
 
-    private boolean pausing;
-    private int repaired;
-    private int falseRepairs;
-    private int absent;
-    private int failed;
+    private boolean isPaused;
+    private int repairedCount;
+    private int alreadyEqualCount;
+    private int absentCount;
+    private int failedCount;
 
     /**
      * @param keys at least one
      * @param listener hears of the end, once
      */
     KeyRepairBatch(
-            RepairContext repair, NodeId peer, List<Key> keys, Consumer<KeyRepairBatch> listener) {
-        this.repair = repair;
+            RepairContext repairContext,
+            NodeId peer,
+            List<Key> keys,
+            Consumer<KeyRepairBatch> listener) {
+        this.repairContext = repairContext;
         this.peer = peer;
         this.waiting = new ArrayDeque<>(keys);
         this.listener = listener;
     }
 
     /** Keys that differed and were brought together. */
-    int repaired() {
-        return repaired;
+    int repairedCount() {
+        return repairedCount;
     }
 
     /** Keys that were equal by then. */
-    int falseRepairs() {
-        return falseRepairs;
+    int alreadyEqualCount() {
+        return alreadyEqualCount;
     }
 
     /** Those of them that neither held. */
-    int absent() {
-        return absent;
+    int absentCount() {
+        return absentCount;
     }
 
     /** Keys that may still differ. */
-    int failed() {
-        return failed;
+    int failedCount() {
+        return failedCount;
     }
 
     void start() {
-        while (!pausing && failed == 0 && !inFlight.isFull() && !waiting.isEmpty()) {
+        while (!isPaused && failedCount == 0 && !inFlight.isFull() && !waiting.isEmpty()) {
             repair(waiting.remove());
         }
-        boolean nothingLeft = waiting.isEmpty() || failed > 0;
-        if (nothingLeft && inFlight.isEmpty() && !pausing) {
-            pausing = true;
+        boolean nothingLeft = waiting.isEmpty() || failedCount > 0;
+        if (nothingLeft && inFlight.isEmpty() && !isPaused) {
+            isPaused = true;
             listener.accept(this);
         }
     }
 
     private void repair(Key key) {
-        long counted = expectedBytes;
-        inFlight.add(counted);
-        KeyRepair[] one = new KeyRepair[1];
-        one[0] = new KeyRepair(repair, key, peer, ending -> ended(ending, counted, one[0].bytes()));
-        one[0].start();
+        long reservedBytes = expectedBytes;
+        inFlight.acquire(reservedBytes);
+        KeyRepair[] keyRepair = new KeyRepair[1];
+        keyRepair[0] =
+                new KeyRepair(
+                        repairContext,
+                        key,
+                        peer,
+                        outcome ->
+                                onKeyFinished(
+                                        outcome, reservedBytes, keyRepair[0].transferredBytes()));
+        keyRepair[0].start();
     }
 
-    private void ended(KeyRepair.Ending ending, long counted, long bytes) {
-        inFlight.remove(counted);
+    private void onKeyFinished(KeyRepair.Outcome outcome, long reservedBytes, long bytes) {
+        inFlight.release(reservedBytes);
         expectedBytes = Math.max(bytes, expectedBytes * 3 / 4);
-        switch (ending) {
+        switch (outcome) {
             case REPAIRED -> {
-                repaired++;
-                repair.shard().happened(Event.KEY_REPAIRED);
+                repairedCount++;
+                repairContext.shard().recordEvent(Event.KEY_REPAIRED);
             }
-            case FALSE -> {
-                falseRepairs++;
-                repair.shard().happened(Event.FALSE_REPAIR);
+            case ALREADY_EQUAL -> {
+                alreadyEqualCount++;
+                repairContext.shard().recordEvent(Event.UNNECESSARY_KEY_REPAIR);
             }
             case ABSENT -> {
-                falseRepairs++;
-                absent++;
-                repair.shard().happened(Event.FALSE_REPAIR);
+                alreadyEqualCount++;
+                absentCount++;
+                repairContext.shard().recordEvent(Event.UNNECESSARY_KEY_REPAIR);
             }
-            case FAILED -> failed++;
+            case FAILED -> failedCount++;
         }
-        long wait = repair.shard().budget().spendOnWrite(KEY_BYTES + bytes);
-        if (wait > 0 && !pausing) {
-            pausing = true;
-            repair.shard().environment().after(wait, this::proceed);
+        long waitNanos = repairContext.shard().budget().spendOnWrite(KEY_OVERHEAD_BYTES + bytes);
+        if (waitNanos > 0 && !isPaused) {
+            isPaused = true;
+            repairContext.shard().environment().schedule(waitNanos, this::resume);
         } else {
             start();
         }
     }
 
-    private void proceed() {
-        pausing = false;
+    private void resume() {
+        isPaused = false;
         start();
     }
 }

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Operation;
 import coterie.replication.transport.message.PeerReply;
@@ -12,7 +12,7 @@ import coterie.storage.ExpectedVersion;
 import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,31 +29,31 @@ import org.jspecify.annotations.Nullable;
 final class LeafComparison extends Operation<LeafComparison.Result> {
 
     /** After so many differing keys it stops, to go on after they have been looked at again. */
-    static final int MAX_DIFFERING = 256;
+    static final int MAX_DIFFERING_KEYS = 256;
 
     /** After so long it stops as well: on a small budget a long stretch takes more than it may. */
-    static final long LOT_NANOS = 30_000_000_000L;
+    static final long MAX_BATCH_NANOS = 30_000_000_000L;
 
     /** For a page, which the budget of the other side may hold back for a while. */
     static final long REPLY_TIMEOUT_NANOS = 8_000_000_000L;
 
     static final long TIMEOUT_NANOS = 600_000_000_000L;
 
-    private final Completeness completeness;
-    private final CommonRecords common;
-    private final Stretch stretch;
+    private final DataLossTracker dataLossTracker;
+    private final CommonRecords commonRecords;
+    private final ComparisonScope scope;
     private final HashRange range;
     private final long startedNanos;
-    private final Deque<Version> own = new ArrayDeque<>();
-    private final Deque<Version> peers = new ArrayDeque<>();
-    private final List<Key> differing = new ArrayList<>();
-    private @Nullable Key ownAfter;
-    private @Nullable Key peersAfter;
-    private boolean ownEnded;
-    private boolean peersEnded;
-    private int fetching;
-    private int fetches;
-    private @Nullable Key examined;
+    private final Deque<Version> localVersions = new ArrayDeque<>();
+    private final Deque<Version> peerVersions = new ArrayDeque<>();
+    private final List<Key> differingKeys = new ArrayList<>();
+    private @Nullable Key localResumeAfter;
+    private @Nullable Key peerResumeAfter;
+    private boolean isLocalExhausted;
+    private boolean isPeerExhausted;
+    private int pendingFetches;
+    private int fetchCount;
+    private @Nullable Key lastComparedKey;
 
     /**
      * The range of leaves and keys to compare.
@@ -61,25 +61,25 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
      * @param after the key after which to begin, or null for the first
      * @param upTo the key after which to end, or null for the last
      */
-    record Stretch(LeafRun leaves, @Nullable Key after, @Nullable Key upTo) {}
+    record ComparisonScope(LeafSpan leaves, @Nullable Key after, @Nullable Key upTo) {}
 
     /** A key's version on one side; null where the record cannot be read. */
     private record Version(Key key, @Nullable VersionDigest digest) {}
 
     LeafComparison(
-            RepairContext repair,
-            CommonRecords common,
-            Stretch stretch,
+            RepairContext repairContext,
+            CommonRecords commonRecords,
+            ComparisonScope scope,
             Consumer<Result> listener) {
-        super(repair.shard(), TIMEOUT_NANOS, listener);
-        this.completeness = repair.completeness();
-        this.common = common;
-        this.stretch = stretch;
-        this.ownAfter = stretch.after();
-        this.peersAfter = stretch.after();
-        this.examined = stretch.after();
+        super(repairContext.shard(), TIMEOUT_NANOS, listener);
+        this.dataLossTracker = repairContext.dataLossTracker();
+        this.commonRecords = commonRecords;
+        this.scope = scope;
+        this.localResumeAfter = scope.after();
+        this.peerResumeAfter = scope.after();
+        this.lastComparedKey = scope.after();
         this.startedNanos = shard().environment().nanos();
-        this.range = repair.treeShape().range(common.partition(), stretch.leaves());
+        this.range = repairContext.treeShape().range(commonRecords.partition(), scope.leaves());
     }
 
     /** The result of the comparison. */
@@ -88,13 +88,13 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     /**
      * The lists were compared.
      *
-     * @param differing the keys that differ, in the order of records
+     * @param differingKeys the keys that differ, in the order of records
      * @param resumeAfter the last key looked at, or null if the stretch came to its end
      */
-    record Compared(List<Key> differing, @Nullable Key resumeAfter) implements Result {}
+    record Compared(List<Key> differingKeys, @Nullable Key resumeAfter) implements Result {}
 
     /** The comparison was aborted. */
-    record Broken(RepairSession.Ending ending) implements Result {}
+    record Aborted(RepairSession.Outcome outcome) implements Result {}
 
     void start() {
         armDeadline();
@@ -102,33 +102,33 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     }
 
     private void fetch() {
-        boolean needsOwn = own.isEmpty() && !ownEnded;
-        boolean needsPeers = peers.isEmpty() && !peersEnded;
-        fetching = (needsOwn ? 1 : 0) + (needsPeers ? 1 : 0);
-        int fetch = ++fetches;
-        after(
+        boolean needsLocalPage = localVersions.isEmpty() && !isLocalExhausted;
+        boolean needsPeerPage = peerVersions.isEmpty() && !isPeerExhausted;
+        pendingFetches = (needsLocalPage ? 1 : 0) + (needsPeerPage ? 1 : 0);
+        int fetchNumber = ++fetchCount;
+        schedule(
                 REPLY_TIMEOUT_NANOS,
                 () -> {
-                    if (fetch == fetches) {
-                        expired();
+                    if (fetchNumber == fetchCount) {
+                        onDeadline();
                     }
                 });
-        if (needsPeers) {
+        if (needsPeerPage) {
             call(
-                    common.peer(),
+                    commonRecords.peer(),
                     this::request,
-                    this::answered,
-                    failure -> finish(new Broken(RepairSession.Ending.of(failure))));
+                    this::onPeerPage,
+                    failure -> finish(new Aborted(RepairSession.Outcome.of(failure))));
         }
-        if (needsOwn && !hasEnded()) {
+        if (needsLocalPage && !hasEnded()) {
             Scan scan =
                     new Scan(
-                            common.partition(),
+                            commonRecords.partition(),
                             range,
-                            ownAfter,
+                            localResumeAfter,
                             RepairRequest.MAX_VERSIONS,
-                            shard().budget().pageBytes());
-            shard().engine().scan(scan, this::scanned);
+                            shard().budget().maxScanPageBytes());
+            shard().engine().scan(scan, this::onLocalPage);
         }
     }
 
@@ -136,16 +136,16 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         return new RepairRequest.LeafVersions(
                 id,
                 shard().epoch(),
-                common.partition(),
-                common.minCopies(),
-                stretch.leaves(),
-                peersAfter,
+                commonRecords.partition(),
+                commonRecords.minReplicaCount(),
+                scope.leaves(),
+                peerResumeAfter,
                 RepairRequest.MAX_VERSIONS);
     }
 
-    private void scanned(@Nullable Page<Scan.Entry, Key> page) {
+    private void onLocalPage(@Nullable Page<Scan.Entry, Key> page) {
         if (page == null) {
-            finish(new Broken(RepairSession.Ending.of(PeerReply.Reason.OVERLOADED)));
+            finish(new Aborted(RepairSession.Outcome.of(PeerReply.Reason.OVERLOADED)));
         }
         if (page == null || hasEnded()) {
             return;
@@ -153,58 +153,59 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         for (Scan.Entry entry : page.entries()) {
             Version version = versionOf(entry);
             if (version != null) {
-                own.add(version);
+                localVersions.add(version);
             }
         }
-        ownAfter = page.resumeAfter();
-        ownEnded = ownAfter == null;
-        long wait = spend(shard().budget(), page);
-        if (wait > 0) {
-            after(wait, this::fetched);
+        localResumeAfter = page.resumeAfter();
+        isLocalExhausted = localResumeAfter == null;
+        long waitNanos = chargeForPage(shard().budget(), page);
+        if (waitNanos > 0) {
+            schedule(waitNanos, this::compareWhenFetched);
         } else {
-            fetched();
+            compareWhenFetched();
         }
     }
 
     /** Pays for a page on either side, and returns how long that side holds it back. */
-    static long spend(BackgroundBudget budget, Page<Scan.Entry, Key> page) {
-        return budget.spendWithin(BackgroundBudget.costBytes(page), REPLY_TIMEOUT_NANOS / 2);
+    static long chargeForPage(BackgroundBudget budget, Page<Scan.Entry, Key> page) {
+        return budget.spendWithMaxWait(
+                BackgroundBudget.readCostBytes(page), REPLY_TIMEOUT_NANOS / 2);
     }
 
     /** What counts of a record, or null if it is none that both are to hold. */
     private @Nullable Version versionOf(Scan.Entry entry) {
         Key key = entry.key();
-        return switch (entry.held()) {
+        return switch (entry.lookup()) {
             case RecordLookup.Found found -> {
-                if (found.record().copies() < common.minCopies()) {
+                if (found.record().replicaCount() < commonRecords.minReplicaCount()) {
                     yield null;
                 }
                 if (!found.record().verified()) {
-                    completeness.verify(key);
+                    dataLossTracker.recoverRecord(key);
                 }
                 yield new Version(key, ExpectedVersion.of(key, found.record()).digest());
             }
-            case RecordLookup.Damaged _ -> new Version(key, null);
+            case RecordLookup.Corrupt _ -> new Version(key, null);
             case RecordLookup.Missing _ -> null;
         };
     }
 
-    private void answered(RepairReply.Versions page) {
-        if (!makesSense(page)) {
-            finish(new Broken(RepairSession.Ending.GARBAGE));
+    private void onPeerPage(RepairReply.Versions page) {
+        if (!isValid(page)) {
+            finish(new Aborted(RepairSession.Outcome.INVALID_REPLY));
         } else {
             for (ExpectedVersion version : page.versions()) {
-                peers.add(new Version(version.key(), version.digest()));
+                peerVersions.add(new Version(version.key(), version.digest()));
             }
-            peersAfter = page.resumeAfter();
-            peersEnded = peersAfter == null;
-            fetched();
+            peerResumeAfter = page.resumeAfter();
+            isPeerExhausted = peerResumeAfter == null;
+            compareWhenFetched();
         }
     }
 
     /** Whether the page holds keys of these leaves only, in their order, and leads on. */
-    private boolean makesSense(RepairReply.Versions page) {
-        Key last = peersAfter;
+    private boolean isValid(RepairReply.Versions page) {
+        Key last = peerResumeAfter;
         for (ExpectedVersion version : page.versions()) {
             Key key = version.key();
             if (!range.contains(key.hash()) || (last != null && !precedes(last, key))) {
@@ -215,70 +216,71 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         Key resumeAfter = page.resumeAfter();
         return resumeAfter == null
                 || (range.contains(resumeAfter.hash())
-                        && (peersAfter == null || precedes(peersAfter, resumeAfter))
+                        && (peerResumeAfter == null || precedes(peerResumeAfter, resumeAfter))
                         && (last == null || !precedes(resumeAfter, last)));
     }
 
-    private static boolean precedes(Key one, Key other) {
-        return Scan.ORDER.compare(one, other) < 0;
+    private static boolean precedes(Key first, Key second) {
+        return Scan.ORDER.compare(first, second) < 0;
     }
 
-    private void fetched() {
-        fetching--;
-        if (fetching > 0 || hasEnded()) {
+    private void compareWhenFetched() {
+        pendingFetches--;
+        if (pendingFetches > 0 || hasEnded()) {
             return;
         }
-        while (!(own.isEmpty() && !ownEnded) && !(peers.isEmpty() && !peersEnded)) {
-            Version mine = own.peek();
-            Version other = peers.peek();
-            if (mine == null && other == null) {
-                finish(new Compared(differing, null));
+        while (!(localVersions.isEmpty() && !isLocalExhausted)
+                && !(peerVersions.isEmpty() && !isPeerExhausted)) {
+            Version local = localVersions.peek();
+            Version remote = peerVersions.peek();
+            if (local == null && remote == null) {
+                finish(new Compared(differingKeys, null));
                 return;
             }
-            Key key = least(mine, other);
-            Key upTo = stretch.upTo();
+            Key key = smallerKey(local, remote);
+            Key upTo = scope.upTo();
             if (upTo != null && precedes(upTo, key)) {
-                finish(new Compared(differing, upTo));
+                finish(new Compared(differingKeys, upTo));
                 return;
             }
-            if (differing.size() == MAX_DIFFERING) {
-                finish(new Compared(differing, examined));
+            if (differingKeys.size() == MAX_DIFFERING_KEYS) {
+                finish(new Compared(differingKeys, lastComparedKey));
                 return;
             }
-            examine(key, mine, other);
+            compareKey(key, local, remote);
         }
-        boolean hasMoved = !Objects.equals(examined, stretch.after());
-        if (hasMoved && shard().environment().nanos() - startedNanos > LOT_NANOS) {
-            finish(new Compared(differing, examined));
+        boolean hasProgressed = !Objects.equals(lastComparedKey, scope.after());
+        if (hasProgressed && shard().environment().nanos() - startedNanos > MAX_BATCH_NANOS) {
+            finish(new Compared(differingKeys, lastComparedKey));
         } else {
             fetch();
         }
     }
 
-    private void examine(Key key, @Nullable Version mine, @Nullable Version other) {
-        VersionDigest here = null;
-        VersionDigest there = null;
-        if (mine != null && mine.key().equals(key)) {
-            here = own.remove().digest();
+    private void compareKey(Key key, @Nullable Version local, @Nullable Version remote) {
+        VersionDigest localDigest = null;
+        VersionDigest remoteDigest = null;
+        if (local != null && local.key().equals(key)) {
+            localDigest = localVersions.remove().digest();
         }
-        if (other != null && other.key().equals(key)) {
-            there = peers.remove().digest();
+        if (remote != null && remote.key().equals(key)) {
+            remoteDigest = peerVersions.remove().digest();
         }
-        if (here == null || !here.equals(there)) {
-            differing.add(key);
+        if (localDigest == null || !localDigest.equals(remoteDigest)) {
+            differingKeys.add(key);
         }
-        examined = key;
+        lastComparedKey = key;
     }
 
-    private static Key least(@Nullable Version one, @Nullable Version other) {
-        if (one == null) {
-            return Objects.requireNonNull(other).key();
+    private static Key smallerKey(@Nullable Version first, @Nullable Version second) {
+        if (first == null) {
+            return Objects.requireNonNull(second).key();
         }
-        return other == null || precedes(one.key(), other.key()) ? one.key() : other.key();
+        return second == null || precedes(first.key(), second.key()) ? first.key() : second.key();
     }
 
     @Override
-    protected void expired() {
-        finish(new Broken(RepairSession.Ending.TIMED_OUT));
+    protected void onDeadline() {
+        finish(new Aborted(RepairSession.Outcome.TIMED_OUT));
     }
 }

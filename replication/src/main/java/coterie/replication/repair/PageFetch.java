@@ -23,39 +23,39 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
     static final long TIMEOUT_NANOS = 20_000_000_000L;
 
     /** What a record costs beside its values. */
-    private static final long RECORD_BYTES = 256;
+    private static final long RECORD_OVERHEAD_BYTES = 256;
 
-    private final CommonRecords records;
-    private final int maxCopies;
+    private final CommonRecords commonRecords;
+    private final int maxReplicaCount;
     private final @Nullable Key after;
-    private final Deque<RepairReply.Copy> waiting = new ArrayDeque<>();
+    private final Deque<RepairReply.RecordCopy> waiting = new ArrayDeque<>();
     private @Nullable Key resumeAfter;
-    private boolean isWhole;
-    private int keys;
-    private long bytes;
+    private boolean isComplete;
+    private int keyCount;
+    private long valueBytes;
     private long costBytes;
 
     /**
-     * @param records which ones, and from whom
-     * @param maxCopies those of more copies are left out
+     * @param commonRecords which ones, and from whom
+     * @param maxReplicaCount those of more copies are left out
      * @param after the key at which the last page ended, or null to begin
      * @param listener hears of this once, when it has ended
      */
     public PageFetch(
             ShardContext shard,
-            CommonRecords records,
-            int maxCopies,
+            CommonRecords commonRecords,
+            int maxReplicaCount,
             @Nullable Key after,
             Consumer<PageFetch> listener) {
         super(shard, TIMEOUT_NANOS, listener);
-        this.records = records;
-        this.maxCopies = maxCopies;
+        this.commonRecords = commonRecords;
+        this.maxReplicaCount = maxReplicaCount;
         this.after = after;
     }
 
     /** Whether the page came, and all of it is durable here. */
-    public boolean isWhole() {
-        return isWhole;
+    public boolean isComplete() {
+        return isComplete;
     }
 
     /** Where the next page begins, or null at the end of the partition. */
@@ -63,82 +63,93 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
         return resumeAfter;
     }
 
-    public int keys() {
-        return keys;
+    public int keyCount() {
+        return keyCount;
     }
 
     /** Of their values. */
-    public long bytes() {
-        return bytes;
+    public long valueBytes() {
+        return valueBytes;
     }
 
     /** Pays for it, and goes on when the budget allows. */
-    public void pay(Runnable next) {
+    public void runWhenBudgetAllows(Runnable next) {
         BackgroundBudget budget = shard().budget();
         shard().environment()
-                .after(
-                        keys == 0 ? 0 : budget.spend(budget.transferCostBytes(keys, costBytes)),
+                .schedule(
+                        keyCount == 0
+                                ? 0
+                                : budget.spend(budget.transferCostBytes(keyCount, costBytes)),
                         next);
     }
 
     public void start() {
         armDeadline();
-        call(records.peer(), this::request, this::answered, _ -> finish(this));
+        call(commonRecords.peer(), this::request, this::onPage, _ -> finish(this));
     }
 
     private RepairRequest.FetchRecords request(long id) {
         return new RepairRequest.FetchRecords(
-                id, shard().epoch(), records.partition(), records.minCopies(), maxCopies, after);
+                id,
+                shard().epoch(),
+                commonRecords.partition(),
+                commonRecords.minReplicaCount(),
+                maxReplicaCount,
+                after);
     }
 
-    private void answered(RepairReply.Records page) {
-        if (!makesSense(page)) {
-            shard().happened(Event.EXCHANGE_MET_GARBAGE);
+    private void onPage(RepairReply.Records page) {
+        if (!isValid(page)) {
+            shard().recordEvent(Event.REPAIR_REPLY_INVALID);
             finish(this);
         } else {
             resumeAfter = page.resumeAfter();
             waiting.addAll(page.records());
-            proceed();
+            sendMoreOrFinish();
         }
     }
 
     /** Whether the page holds records of this partition only, in their order, and leads on. */
-    private boolean makesSense(RepairReply.Records page) {
+    private boolean isValid(RepairReply.Records page) {
         Key last = after;
-        for (RepairReply.Copy copy : page.records()) {
-            if (!isAfter(last, copy.key())) {
+        for (RepairReply.RecordCopy fetched : page.records()) {
+            if (!isValidSuccessor(last, fetched.key())) {
                 return false;
             }
-            last = copy.key();
+            last = fetched.key();
         }
         Key resume = page.resumeAfter();
         boolean endsAtLast =
                 !page.records().isEmpty() && page.records().getLast().key().equals(resume);
-        return resume == null || endsAtLast || isAfter(last, resume);
+        return resume == null || endsAtLast || isValidSuccessor(last, resume);
     }
 
-    private boolean isAfter(@Nullable Key last, Key key) {
-        return shard().rings().partitionOf(key).equals(records.partition())
+    private boolean isValidSuccessor(@Nullable Key last, Key key) {
+        return shard().rings().partitionOf(key).equals(commonRecords.partition())
                 && (last == null || Scan.ORDER.compare(last, key) < 0);
     }
 
     @Override
-    protected void proceed() {
-        while (hasRoom() && !waiting.isEmpty()) {
-            RepairReply.Copy copy = waiting.remove();
-            bring(shard().self(), copy.key(), copy.record(), isHeld -> merged(copy, isHeld));
+    protected void sendMoreOrFinish() {
+        while (canSendMore() && !waiting.isEmpty()) {
+            RepairReply.RecordCopy fetched = waiting.remove();
+            deliverRecord(
+                    shard().self(),
+                    fetched.key(),
+                    fetched.record(),
+                    isStored -> onMerged(fetched, isStored));
         }
         if (isIdle() && waiting.isEmpty()) {
-            isWhole = true;
+            isComplete = true;
             finish(this);
         }
     }
 
-    private void merged(RepairReply.Copy copy, boolean isHeld) {
-        if (isHeld) {
-            keys++;
-            bytes += copy.record().siblings().sizeBytes();
-            costBytes += RECORD_BYTES + copy.record().siblings().sizeBytes();
+    private void onMerged(RepairReply.RecordCopy fetched, boolean isStored) {
+        if (isStored) {
+            keyCount++;
+            valueBytes += fetched.record().siblings().sizeBytes();
+            costBytes += RECORD_OVERHEAD_BYTES + fetched.record().siblings().sizeBytes();
         } else {
             finish(this);
         }
@@ -146,12 +157,12 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
 
     /** By the next ring the records may be none of this node's. */
     @Override
-    protected void ringChanged() {
+    protected void onRingChanged() {
         finish(this);
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         finish(this);
     }
 }

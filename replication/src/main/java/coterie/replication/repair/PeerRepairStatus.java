@@ -10,8 +10,8 @@ import coterie.ring.PartitionId;
  * @param peer the other replica
  * @param verifiedAtMillis the local wall-clock time at which the pair was last verified, or 0 if
  *     not since the process started
- * @param lastEnding how the last repair ended, as an {@link RepairSession.Ending}, or empty before
- *     the first one
+ * @param lastOutcome how the last repair ended, as an {@link RepairSession.Outcome}, or empty
+ *     before the first one
  */
 public record PeerRepairStatus(
-        PartitionId partition, NodeId peer, long verifiedAtMillis, String lastEnding) {}
+        PartitionId partition, NodeId peer, long verifiedAtMillis, String lastOutcome) {}

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * again and are purged later.
  */
 final class PurgeOperation extends Operation<Void>
-        implements PendingCalls.Asker<RepairReply.Collected> {
+        implements PendingCalls.ReplyHandler<RepairReply.Collected> {
 
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
@@ -35,145 +35,149 @@ final class PurgeOperation extends Operation<Void>
     static final long REPLY_TIMEOUT_NANOS = 3_000_000_000L;
 
     private final TombstoneCollector collector;
-    private final List<NodeId> others;
+    private final List<NodeId> peers;
     private final PartitionId partition;
     private final @Nullable Key after;
-    private List<Purge> tombstones;
+    private List<Purge> purges;
     private Phase phase = Phase.AGREE;
-    private final BitSet agreed = new BitSet();
-    private final Set<NodeId> silent = new TreeSet<>();
+    private final BitSet agreedIndexes = new BitSet();
+    private final Set<NodeId> pendingPeers = new TreeSet<>();
 
     /**
      * The batch to purge.
      *
      * @param after the key that precedes the batch
-     * @param tombstones entries with the same replication factor
+     * @param purges entries with the same replication factor
      */
-    record Lot(PartitionId partition, @Nullable Key after, List<Purge> tombstones) {}
+    record PurgeBatch(PartitionId partition, @Nullable Key after, List<Purge> purges) {}
 
     /**
      * @param collector this node's own
-     * @param others the other nodes that hold copies
-     * @param then is run at the end, whatever came of it
+     * @param peers the other nodes that hold copies
+     * @param onDone is run at the end, whatever came of it
      */
     PurgeOperation(
             ShardContext shard,
             TombstoneCollector collector,
-            List<NodeId> others,
-            Lot lot,
-            Runnable then) {
-        super(shard, TIMEOUT_NANOS, _ -> then.run());
+            List<NodeId> peers,
+            PurgeBatch batch,
+            Runnable onDone) {
+        super(shard, TIMEOUT_NANOS, _ -> onDone.run());
         this.collector = collector;
-        this.others = others;
-        this.partition = lot.partition();
-        this.after = lot.after();
-        this.tombstones = lot.tombstones();
+        this.peers = peers;
+        this.partition = batch.partition();
+        this.after = batch.after();
+        this.purges = batch.purges();
     }
 
     void start() {
         armDeadline();
-        agreed.set(0, tombstones.size());
-        askAll();
+        agreedIndexes.set(0, purges.size());
+        sendToPeers();
     }
 
-    private void askAll() {
-        silent.addAll(others);
-        others.forEach(this::ask);
-        proceed();
+    private void sendToPeers() {
+        pendingPeers.addAll(peers);
+        peers.forEach(this::sendTo);
+        advancePhase();
     }
 
-    private void ask(NodeId other) {
-        ask(other, this::request, this);
+    private void sendTo(NodeId peer) {
+        trySend(peer, this::request, this);
     }
 
     private RepairRequest.CollectTombstones request(long id) {
         return new RepairRequest.CollectTombstones(
-                id, shard().epoch(), partition, phase, after, tombstones);
+                id, shard().epoch(), partition, phase, after, purges);
     }
 
     @Override
-    public void rejected(NodeId from, PeerReply.Refused rejected) {
+    public void onRejected(NodeId from, PeerReply.Refused rejection) {
         finish(null);
     }
 
     @Override
-    public void answered(NodeId from, RepairReply.Collected collected) {
-        if (silent.remove(from)) {
-            agreed.and(collected.which());
+    public void onReply(NodeId from, RepairReply.Collected reply) {
+        if (pendingPeers.remove(from)) {
+            agreedIndexes.and(reply.indexes());
             if (phase == Phase.AGREE) {
-                narrow(collected.idle());
+                intersectPrunableEntries(reply.prunableContexts());
             }
-            proceed();
+            advancePhase();
         }
     }
 
     /** Of a context goes what all agree to forget. */
-    private void narrow(List<CausalContext> idle) {
-        List<Purge> narrowed = new ArrayList<>(tombstones);
+    private void intersectPrunableEntries(List<CausalContext> prunableByPeer) {
+        List<Purge> narrowed = new ArrayList<>(purges);
         for (int i = 0; i < narrowed.size(); i++) {
-            Purge one = narrowed.get(i);
-            if (one.isOfContext()) {
-                CausalContext theirs = i < idle.size() ? idle.get(i) : CausalContext.EMPTY;
-                Purge common = new Purge(one.expected(), one.idle().common(theirs));
+            Purge purge = narrowed.get(i);
+            if (purge.isContextPruning()) {
+                CausalContext peerEntries =
+                        i < prunableByPeer.size() ? prunableByPeer.get(i) : CausalContext.EMPTY;
+                Purge common =
+                        new Purge(
+                                purge.expected(),
+                                purge.prunableEntries().commonEntries(peerEntries));
                 narrowed.set(i, common);
-                agreed.set(i, agreed.get(i) && common.isOfContext());
+                agreedIndexes.set(i, agreedIndexes.get(i) && common.isContextPruning());
             }
         }
-        tombstones = narrowed;
+        purges = narrowed;
     }
 
-    private void proceed() {
-        if (!silent.isEmpty() || hasEnded()) {
+    private void advancePhase() {
+        if (!pendingPeers.isEmpty() || hasEnded()) {
             return;
         }
         switch (phase) {
             case AGREE -> {
-                List<Purge> left = new ArrayList<>(agreed.cardinality());
-                agreed.stream().forEach(place -> left.add(tombstones.get(place)));
-                tombstones = left;
-                agreed.clear();
-                agreed.set(0, left.size());
+                List<Purge> agreedPurges = new ArrayList<>(agreedIndexes.cardinality());
+                agreedIndexes.stream().forEach(index -> agreedPurges.add(purges.get(index)));
+                purges = agreedPurges;
+                agreedIndexes.clear();
+                agreedIndexes.set(0, agreedPurges.size());
                 phase = Phase.DROP;
-                if (left.isEmpty()) {
+                if (agreedPurges.isEmpty()) {
                     finish(null);
                 } else {
-                    tellAgain();
-                    askAll();
+                    scheduleResend();
+                    sendToPeers();
                 }
             }
-            case DROP -> dropHere();
+            case DROP -> dropLocally();
         }
     }
 
     /** What somebody has rejected to drop is kept here, too, and proposed another time. */
-    private void dropHere() {
-        List<Purge> left = agreed.stream().mapToObj(tombstones::get).toList();
-        if (left.isEmpty()) {
+    private void dropLocally() {
+        List<Purge> agreedPurges = agreedIndexes.stream().mapToObj(purges::get).toList();
+        if (agreedPurges.isEmpty()) {
             finish(null);
         } else {
-            tombstones = left;
-            collector.drop(request(0), _ -> finish(null));
+            purges = agreedPurges;
+            collector.purgeLocally(request(0), _ -> finish(null));
         }
     }
 
-    private void tellAgain() {
-        after(
+    private void scheduleResend() {
+        schedule(
                 REPLY_TIMEOUT_NANOS,
                 () -> {
-                    silent.forEach(this::ask);
-                    tellAgain();
+                    pendingPeers.forEach(this::sendTo);
+                    scheduleResend();
                 });
     }
 
     @Override
-    public void failed(NodeId to, ReplicaState state) {
+    public void onFailed(NodeId to, ReplicaState state) {
         if (phase == Phase.AGREE) {
             finish(null);
         }
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         finish(null);
     }
 }

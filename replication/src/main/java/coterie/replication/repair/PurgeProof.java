@@ -29,10 +29,10 @@ final class PurgeProof {
     private final long graceNanos;
     private @Nullable Long provenCommit;
     private @Nullable Candidate candidate;
-    private @Nullable Long hintsGoneNanos;
+    private @Nullable Long hintsClearedAtNanos;
 
     /** The commit to prove, and when the comparison with the last replica began. */
-    private record Candidate(long commit, long askedAtNanos) {}
+    private record Candidate(long commit, long startedAtNanos) {}
 
     /**
      * @param graceNanos longer than any request lives
@@ -44,48 +44,49 @@ final class PurgeProof {
     /**
      * Takes one step, if there is one to take.
      *
-     * @param exchanges the last one that verified the partition with each other replica; null for
+     * @param sessions the last one that verified the partition with each other replica; null for
      *     one with which there was none
-     * @param noHintBeforeNanos the time before which no hint of any member was first written, null
-     *     as long as some member has not said so
+     * @param oldestHintCreatedNanos the time before which no hint of any member was first written,
+     *     null as long as some member has not said so
      * @return whether it came to its end, and begins again
      */
-    boolean step(
+    boolean advance(
             long nowNanos,
-            List<RepairSession.@Nullable Result> exchanges,
-            @Nullable Long noHintBeforeNanos) {
+            List<RepairSession.@Nullable Result> sessions,
+            @Nullable Long oldestHintCreatedNanos) {
         if (candidate == null) {
-            candidate = candidate(exchanges, nowNanos);
+            candidate = candidate(sessions, nowNanos);
         }
         if (candidate == null) {
             return false;
         }
-        if (hintsGoneNanos == null) {
+        if (hintsClearedAtNanos == null) {
             boolean hintsAreGone =
-                    noHintBeforeNanos != null
-                            && noHintBeforeNanos - candidate.askedAtNanos() > graceNanos;
-            hintsGoneNanos = hintsAreGone ? (Long) nowNanos : null;
-        } else if (nowNanos - hintsGoneNanos > graceNanos) {
+                    oldestHintCreatedNanos != null
+                            && oldestHintCreatedNanos - candidate.startedAtNanos() > graceNanos;
+            hintsClearedAtNanos = hintsAreGone ? (Long) nowNanos : null;
+        } else if (nowNanos - hintsClearedAtNanos > graceNanos) {
             provenCommit = candidate.commit();
             candidate = null;
-            hintsGoneNanos = null;
+            hintsClearedAtNanos = null;
             return true;
         }
         return false;
     }
 
     private static @Nullable Candidate candidate(
-            List<RepairSession.@Nullable Result> exchanges, long nowNanos) {
+            List<RepairSession.@Nullable Result> sessions, long nowNanos) {
         long commit = Long.MAX_VALUE;
-        long sinceNanos = Long.MAX_VALUE;
-        for (RepairSession.Result exchange : exchanges) {
-            if (exchange == null) {
+        long newestSessionAgeNanos = Long.MAX_VALUE;
+        for (RepairSession.Result session : sessions) {
+            if (session == null) {
                 return null;
             }
-            commit = Math.min(commit, exchange.commit());
-            sinceNanos = Math.min(sinceNanos, nowNanos - exchange.askedAtNanos());
+            commit = Math.min(commit, session.verifiedCommit());
+            newestSessionAgeNanos =
+                    Math.min(newestSessionAgeNanos, nowNanos - session.startedAtNanos());
         }
-        return new Candidate(commit, nowNanos - (exchanges.isEmpty() ? 0 : sinceNanos));
+        return new Candidate(commit, nowNanos - (sessions.isEmpty() ? 0 : newestSessionAgeNanos));
     }
 
     /** Whether a tombstone may go that was stored, as it is now, by the commit of this number. */

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.ShardContext;
 import coterie.storage.merkle.TreeShape;
 
@@ -8,12 +8,13 @@ import coterie.storage.merkle.TreeShape;
  * The dependencies that the stages of an anti-entropy repair share.
  *
  * @param shard the shard whose records are compared
- * @param completeness is notified of records that cannot be trusted
- * @param rebuild recomputes trees that do not match their records
+ * @param dataLossTracker is notified of records that cannot be trusted
+ * @param treeRebuilder recomputes trees that do not match their records
  */
-public record RepairContext(ShardContext shard, Completeness completeness, TreeRebuild rebuild) {
+public record RepairContext(
+        ShardContext shard, DataLossTracker dataLossTracker, TreeRebuilder treeRebuilder) {
 
     TreeShape treeShape() {
-        return rebuild.shape();
+        return treeRebuilder.shape();
     }
 }

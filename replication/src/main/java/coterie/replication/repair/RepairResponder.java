@@ -29,108 +29,117 @@ import org.jspecify.annotations.Nullable;
 public final class RepairResponder {
 
     /** The most requests of other nodes to compute leaves again that are in progress. */
-    static final int MAX_REHASHES = 4;
+    static final int MAX_CONCURRENT_REHASHES = 4;
 
-    private final RepairContext repair;
+    private final RepairContext repairContext;
     private final ShardContext shard;
     private final TreeShape shape;
     private final AntiEntropy antiEntropy;
-    private final TombstoneCollector tombstones;
-    private final TransferSource source;
-    private int rehashes;
+    private final TombstoneCollector tombstoneCollector;
+    private final TransferSource transferSource;
+    private int activeRehashes;
 
     public RepairResponder(
-            RepairContext repair, AntiEntropy antiEntropy, TombstoneCollector tombstones) {
-        this.repair = repair;
-        this.shard = repair.shard();
-        this.shape = repair.treeShape();
+            RepairContext repairContext,
+            AntiEntropy antiEntropy,
+            TombstoneCollector tombstoneCollector) {
+        this.repairContext = repairContext;
+        this.shard = repairContext.shard();
+        this.shape = repairContext.treeShape();
         this.antiEntropy = antiEntropy;
-        this.tombstones = tombstones;
-        this.source = new TransferSource(shard, repair.completeness());
+        this.tombstoneCollector = tombstoneCollector;
+        this.transferSource = new TransferSource(shard, repairContext.dataLossTracker());
     }
 
     public void serve(NodeId from, RepairRequest<?> request) {
-        Reason rejection = rejection(from, request);
+        Reason rejection = rejectionReason(from, request);
         if (rejection != null) {
             reject(from, request, rejection);
             return;
         }
         switch (request) {
-            case RepairRequest.TreeNode node -> view(from, node);
-            case RepairRequest.LeafVersions leaves -> list(from, leaves);
-            case RepairRequest.RehashLeaves leaves -> rehash(from, leaves);
+            case RepairRequest.TreeNode node -> serveTreeNode(from, node);
+            case RepairRequest.LeafVersions leaves -> serveLeafVersions(from, leaves);
+            case RepairRequest.RehashLeaves leaves -> serveRehash(from, leaves);
             case RepairRequest.CollectTombstones collect ->
-                    tombstones.asked(collect, reply -> shard.reply(from, reply));
+                    tombstoneCollector.serve(collect, reply -> shard.reply(from, reply));
             case RepairRequest.FoldTotals fold ->
-                    tombstones.folder().asked(fold, reply -> shard.reply(from, reply));
-            case RepairRequest.VerifiedWithAll asked -> {
-                boolean withAll =
-                        antiEntropy.isVerifiedWithAll(asked.partition(), asked.withinMillis());
-                shard.reply(from, new RepairReply.Verified(asked.id(), shard.epoch(), withAll));
+                    tombstoneCollector
+                            .counterCompactor()
+                            .serve(fold, reply -> shard.reply(from, reply));
+            case RepairRequest.VerifiedWithAll query -> {
+                boolean allVerified =
+                        antiEntropy.isVerifiedWithAll(query.partition(), query.withinMillis());
+                shard.reply(from, new RepairReply.Verified(query.id(), shard.epoch(), allVerified));
             }
-            case RepairRequest.FetchRecords fetch -> source.fetched(from, fetch);
-            case RepairRequest.FindMissing find -> source.asked(from, find);
+            case RepairRequest.FetchRecords fetch -> transferSource.serveFetch(from, fetch);
+            case RepairRequest.FindMissing find -> transferSource.serveFindMissing(from, find);
         }
     }
 
     private void reject(NodeId from, RepairRequest<?> request, Reason reason) {
-        shard.happened(Event.EXCHANGE_REFUSED);
+        shard.recordEvent(Event.REPAIR_REQUEST_REJECTED);
         shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
     }
 
-    private @Nullable Reason rejection(NodeId from, RepairRequest<?> request) {
+    private @Nullable Reason rejectionReason(NodeId from, RepairRequest<?> request) {
         if (!request.epoch().equals(shard.epoch())) {
             return Reason.OTHER_EPOCH;
         }
         if (request.partition().value() >= shape.partitioner().partitions()) {
             return Reason.MISDIRECTED;
         }
-        return makesSense(from, request) ? null : Reason.MISDIRECTED;
+        return isValid(from, request) ? null : Reason.MISDIRECTED;
     }
 
-    private boolean makesSense(NodeId from, RepairRequest<?> request) {
-        SortedSet<Integer> common = shard.holders().commonCopies(request.partition(), from);
+    private boolean isValid(NodeId from, RepairRequest<?> request) {
+        SortedSet<Integer> sharedReplicaCounts =
+                shard.placement().sharedMinReplicaCounts(request.partition(), from);
         return switch (request) {
             case RepairRequest.TreeNode node ->
-                    common.contains(node.minCopies()) && shape.admits(node.level(), node.index());
+                    sharedReplicaCounts.contains(node.minReplicaCount())
+                            && shape.isValidAtSomeDepth(node.level(), node.index());
             case RepairRequest.LeafVersions leaves ->
-                    common.contains(leaves.minCopies())
-                            && shape.admits(leaves.leaves())
-                            && isBelow(leaves, leaves.after());
+                    sharedReplicaCounts.contains(leaves.minReplicaCount())
+                            && shape.isValidAtSomeDepth(leaves.leaves())
+                            && isInLeafRange(leaves, leaves.after());
             case RepairRequest.RehashLeaves leaves ->
-                    !common.isEmpty() && shape.admits(leaves.leaves());
+                    !sharedReplicaCounts.isEmpty() && shape.isValidAtSomeDepth(leaves.leaves());
             case RepairRequest.CollectTombstones collect ->
-                    !common.isEmpty()
-                            && areIn(
+                    !sharedReplicaCounts.isEmpty()
+                            && areInPartition(
                                     collect,
                                     collect.tombstones().stream().map(Purge::expected).toList());
-            case RepairRequest.FoldTotals fold -> !common.isEmpty() && isIn(fold, fold.key());
+            case RepairRequest.FoldTotals fold ->
+                    !sharedReplicaCounts.isEmpty() && isInPartition(fold, fold.key());
             case RepairRequest.VerifiedWithAll _ ->
-                    shard.holders().now(request.partition()).contains(shard.self())
+                    shard.placement().readReplicas(request.partition()).contains(shard.self())
                             && shard.rings().topology().hasMember(from);
             case RepairRequest.FetchRecords fetch ->
-                    source.serves(from, fetch)
-                            && (fetch.after() == null || isIn(fetch, fetch.after()));
+                    transferSource.canServe(from, fetch)
+                            && (fetch.after() == null || isInPartition(fetch, fetch.after()));
             case RepairRequest.FindMissing find ->
-                    shard.holders()
-                                    .isToHold(
+                    shard.placement()
+                                    .shouldReceive(
                                             request.partition(),
                                             shard.self(),
-                                            StoredRecord.MAX_COPIES)
+                                            StoredRecord.MAX_REPLICA_COUNT)
                             && shard.rings().topology().hasMember(from)
-                            && areIn(find, find.versions());
+                            && areInPartition(find, find.versions());
         };
     }
 
-    private boolean areIn(RepairRequest<?> request, List<ExpectedVersion> versions) {
-        return versions.stream().map(ExpectedVersion::key).allMatch(key -> isIn(request, key));
+    private boolean areInPartition(RepairRequest<?> request, List<ExpectedVersion> versions) {
+        return versions.stream()
+                .map(ExpectedVersion::key)
+                .allMatch(key -> isInPartition(request, key));
     }
 
-    private boolean isBelow(RepairRequest.LeafVersions leaves, @Nullable Key after) {
+    private boolean isInLeafRange(RepairRequest.LeafVersions leaves, @Nullable Key after) {
         return after == null || range(leaves).contains(after.hash());
     }
 
-    private boolean isIn(RepairRequest<?> request, Key key) {
+    private boolean isInPartition(RepairRequest<?> request, Key key) {
         return shape.partitioner().of(key).equals(request.partition());
     }
 
@@ -138,11 +147,11 @@ public final class RepairResponder {
         return shape.range(leaves.partition(), leaves.leaves());
     }
 
-    private void view(NodeId from, RepairRequest.TreeNode node) {
+    private void serveTreeNode(NodeId from, RepairRequest.TreeNode node) {
         TreeQuery query =
-                new TreeQuery(node.partition(), node.minCopies(), node.level(), node.index());
+                new TreeQuery(node.partition(), node.minReplicaCount(), node.level(), node.index());
         shard.engine()
-                .tree(
+                .readTreeNode(
                         query,
                         view -> {
                             if (view == null) {
@@ -150,7 +159,7 @@ public final class RepairResponder {
                                 return;
                             }
                             if (!view.trusted()) {
-                                repair.rebuild().whole(node.partition());
+                                repairContext.treeRebuilder().rebuildPartition(node.partition());
                             }
                             shard.reply(
                                     from,
@@ -158,19 +167,19 @@ public final class RepairResponder {
                                             node.id(),
                                             shard.epoch(),
                                             view.trusted(),
-                                            view.own(),
+                                            view.digest(),
                                             view.children()));
                         });
     }
 
-    private void list(NodeId from, RepairRequest.LeafVersions leaves) {
+    private void serveLeafVersions(NodeId from, RepairRequest.LeafVersions leaves) {
         Scan scan =
                 new Scan(
                         leaves.partition(),
                         range(leaves),
                         leaves.after(),
-                        leaves.max(),
-                        shard.budget().pageBytes());
+                        leaves.pageSize(),
+                        shard.budget().maxScanPageBytes());
         shard.engine()
                 .scan(
                         scan,
@@ -181,11 +190,12 @@ public final class RepairResponder {
                             }
                             List<ExpectedVersion> versions = new ArrayList<>(page.entries().size());
                             for (Scan.Entry entry : page.entries()) {
-                                if (entry.held() instanceof RecordLookup.Found found
-                                        && found.record().copies() >= leaves.minCopies()) {
+                                if (entry.lookup() instanceof RecordLookup.Found found
+                                        && found.record().replicaCount()
+                                                >= leaves.minReplicaCount()) {
                                     versions.add(ExpectedVersion.of(entry.key(), found.record()));
-                                } else if (entry.held() instanceof RecordLookup.Damaged) {
-                                    repair.completeness().verify(entry.key());
+                                } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
+                                    repairContext.dataLossTracker().recoverRecord(entry.key());
                                 }
                             }
                             PeerReply reply =
@@ -194,27 +204,29 @@ public final class RepairResponder {
                                             shard.epoch(),
                                             versions,
                                             page.resumeAfter());
-                            long wait = LeafComparison.spend(shard.budget(), page);
-                            if (wait > 0) {
-                                shard.environment().after(wait, () -> shard.reply(from, reply));
+                            long waitNanos = LeafComparison.chargeForPage(shard.budget(), page);
+                            if (waitNanos > 0) {
+                                shard.environment()
+                                        .schedule(waitNanos, () -> shard.reply(from, reply));
                             } else {
                                 shard.reply(from, reply);
                             }
                         });
     }
 
-    private void rehash(NodeId from, RepairRequest.RehashLeaves leaves) {
-        if (rehashes >= MAX_REHASHES) {
+    private void serveRehash(NodeId from, RepairRequest.RehashLeaves leaves) {
+        if (activeRehashes >= MAX_CONCURRENT_REHASHES) {
             reject(from, leaves, Reason.OVERLOADED);
             return;
         }
-        rehashes++;
-        repair.rebuild()
-                .leaves(
+        activeRehashes++;
+        repairContext
+                .treeRebuilder()
+                .rehashLeaves(
                         leaves.partition(),
                         leaves.leaves(),
                         () -> {
-                            rehashes--;
+                            activeRehashes--;
                             shard.reply(from, new RepairReply.Rehashed(leaves.id(), shard.epoch()));
                         });
     }

@@ -1,9 +1,9 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.shard.Call;
+import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.NoReply;
+import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairRequest;
@@ -12,7 +12,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.PendingRepair;
 import coterie.storage.StoredRecord;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A key is repaired only if it differs twice, with a pause between, so that writes in flight are
  * ignored. Afterwards each side holds everything that either held at the start: data under equal
  * tree nodes or with equal versions was equal, and the rest was merged durably on both sides.
- * {@link Result#commit} records this guarantee, which is reached under any load. Waiting for equal
- * roots would never end under continuous writes.
+ * {@link Result#verifiedCommit} records this guarantee, which is reached under any load. Waiting
+ * for equal roots would never end under continuous writes.
  *
  * <p>A shard that started empty and differs in most leaves first copies the peer's records in
  * pages. That takes one scan, whereas listing takes two scans and then a request per key.
@@ -44,58 +44,58 @@ public final class RepairSession {
     private static final long REHASH_TIMEOUT_NANOS = 8_000_000_000L;
 
     /** Before a difference is believed. */
-    static final long PAUSE_NANOS = 200_000_000L;
+    static final long RECHECK_DELAY_NANOS = 200_000_000L;
 
     /**
      * The most runs of differing leaves that are looked at at a time. Each look takes a pause, and
      * keys that are thinly spread are a run each.
      */
-    static final int MAX_RUNS = 32;
+    static final int MAX_CONCURRENT_SEARCHES = 32;
 
     /**
      * The most keys that differ according to the peer's lists and are then held by neither. A few
      * are tombstones that were collected meanwhile; a peer that names more invents them, and would
      * keep this node busy for ever.
      */
-    static final int MAX_ABSENT = 1_024;
+    static final int MAX_ABSENT_KEYS = 1_024;
 
-    private final RepairContext repair;
-    private final CommonRecords common;
+    private final RepairContext repairContext;
+    private final CommonRecords commonRecords;
     private final Epoch epoch;
     private final Admission admission;
     private final Consumer<Result> listener;
-    private final Deque<LeafRun> runs = new ArrayDeque<>();
-    private final List<DifferingKeys> toRepair = new ArrayList<>();
-    private List<DifferingKeys> inRepair = List.of();
-    private int runsInProgress;
-    private boolean beginningRuns;
-    private boolean runsAreOver;
-    private @Nullable Ending broken;
-    private DifferingLeaves suspects = new DifferingLeaves(0);
-    private int looksAfterwards;
-    private boolean rebuilt;
-    private boolean copied;
-    private boolean isOutgrown;
-    private long commit;
-    private long askedAtNanos;
-    private int repaired;
-    private int falseRepairs;
-    private int absent;
+    private final Deque<LeafSpan> pendingSpans = new ArrayDeque<>();
+    private final List<DifferingKeySearch> searchesAwaitingRepair = new ArrayList<>();
+    private List<DifferingKeySearch> searchesInRepair = List.of();
+    private int searchesInProgress;
+    private boolean isStartingSearches;
+    private boolean areSearchesFinished;
+    private @Nullable Outcome abortReason;
+    private DifferingLeaves differingLeaves = new DifferingLeaves(0);
+    private int recheckCount;
+    private boolean hasRebuiltTree;
+    private boolean hasBulkCopied;
+    private boolean needsLeafSplit;
+    private long verifiedCommit;
+    private long startedAtNanos;
+    private int repairedCount;
+    private int alreadyEqualCount;
+    private int absentKeyCount;
     private boolean failedToRepair;
 
     /**
-     * @param common what is compared with whom
+     * @param commonRecords what is compared with whom
      * @param admission is asked where the roots differ
      * @param listener hears of the end, once
      */
     public RepairSession(
-            RepairContext repair,
-            CommonRecords common,
+            RepairContext repairContext,
+            CommonRecords commonRecords,
             Admission admission,
             Consumer<Result> listener) {
-        this.repair = repair;
-        this.common = common;
-        this.epoch = repair.shard().epoch();
+        this.repairContext = repairContext;
+        this.commonRecords = commonRecords;
+        this.epoch = repairContext.shard().epoch();
         this.admission = admission;
         this.listener = listener;
     }
@@ -107,18 +107,18 @@ public final class RepairSession {
     public interface Admission {
 
         /** For an exchange whose owner has few at a time. */
-        Admission AT_ONCE = _ -> true;
+        Admission UNLIMITED = _ -> true;
 
         /**
          * Whether this exchange has its turn, which lasts until its end.
          *
-         * @param later is run when the turn has come, if it has not yet
+         * @param onAdmitted is run when the turn has come, if it has not yet
          */
-        boolean letsOn(Runnable later);
+        boolean tryAdmit(Runnable onAdmitted);
     }
 
     /** Why a repair ended. */
-    public enum Ending {
+    public enum Outcome {
         /** Both hold all that either held at the beginning. */
         VERIFIED,
         /** Some key could not be repaired. */
@@ -130,18 +130,23 @@ public final class RepairSession {
         /** The peer's trees are being rebuilt, or it has too much to do. */
         NOT_COMPARABLE,
         /** The peer's answer cannot be. */
-        GARBAGE;
+        INVALID_REPLY;
+
+        /** The released name of the outcome in the HTTP API. */
+        String apiName() {
+            return this == INVALID_REPLY ? "GARBAGE" : name();
+        }
 
         /** Where the peer was lost, or its answer is none to the request. */
-        static Ending of(NoReply failure) {
+        static Outcome of(CallFailure failure) {
             if (failure.rejection() != null) {
                 return of(failure.rejection().reason());
             }
-            return failure.state() == ReplicaState.UNREACHABLE ? UNREACHABLE : GARBAGE;
+            return failure.state() == ReplicaState.UNREACHABLE ? UNREACHABLE : INVALID_REPLY;
         }
 
         /** Where the peer rejected. */
-        static Ending of(PeerReply.Reason reason) {
+        static Outcome of(PeerReply.Reason reason) {
             return switch (reason) {
                 case OVERLOADED, EXPIRED, NOT_READY -> NOT_COMPARABLE;
                 case UNSUPPORTED, FULL, STORAGE_FAILED, MISDIRECTED, OTHER_EPOCH -> REFUSED;
@@ -152,70 +157,91 @@ public final class RepairSession {
     /**
      * The result of a repair.
      *
-     * @param ending why it ended; the next two components are valid only if the partition was
+     * @param outcome why it ended; the next two components are valid only if the partition was
      *     verified
-     * @param commit both hold whatever this shard had stored by the commit of this number
-     * @param askedAtNanos both hold whatever the peer had stored by then, on this node's clock
-     * @param repaired keys that differed and were merged
-     * @param falseRepairs keys that seemed to differ, but were equal by then
+     * @param verifiedCommit both hold whatever this shard had stored by the commit of this number
+     * @param startedAtNanos both hold whatever the peer had stored by then, on this node's clock
+     * @param repairedCount keys that differed and were merged
+     * @param alreadyEqualCount keys that seemed to differ, but were equal by then
      */
     public record Result(
-            Ending ending, long commit, long askedAtNanos, int repaired, int falseRepairs) {}
+            Outcome outcome,
+            long verifiedCommit,
+            long startedAtNanos,
+            int repairedCount,
+            int alreadyEqualCount) {}
 
     public void start() {
-        new TreeComparison(repair, common, () -> admission.letsOn(this::start), this::begin)
+        new TreeComparison(
+                        repairContext,
+                        commonRecords,
+                        () -> admission.tryAdmit(this::start),
+                        this::onTreesCompared)
                 .start();
     }
 
-    private void begin(TreeComparison.Result result) {
+    private void onTreesCompared(TreeComparison.Result result) {
         switch (result) {
             case TreeComparison.Compared compared -> {
-                isOutgrown = compared.isOutgrown();
-                commit = compared.commit();
-                askedAtNanos = compared.askedAtNanos();
+                needsLeafSplit = compared.needsLeafSplit();
+                verifiedCommit = compared.commit();
+                startedAtNanos = compared.startedAtNanos();
                 if (compared.isEqual()) {
-                    end(Ending.VERIFIED);
-                } else if (!copied && compared.leaves().areMost() && isRefill()) {
-                    copied = true;
-                    copy(null);
+                    end(Outcome.VERIFIED);
+                } else if (!hasBulkCopied
+                        && compared.leaves().isMostlyDifferent()
+                        && canBulkCopy()) {
+                    hasBulkCopied = true;
+                    copyPage(null);
                 } else {
-                    suspects = compared.leaves();
-                    runs.addAll(suspects.runs());
-                    nextRuns();
+                    differingLeaves = compared.leaves();
+                    pendingSpans.addAll(differingLeaves.spans());
+                    startSearches();
                 }
             }
-            case TreeComparison.Untrusted _ -> {
-                if (rebuilt) {
-                    end(Ending.NOT_COMPARABLE);
+            case TreeComparison.LocalTreeUntrusted _ -> {
+                if (hasRebuiltTree) {
+                    end(Outcome.NOT_COMPARABLE);
                 } else {
-                    rebuilt = true;
-                    repair.rebuild().whole(common.partition(), this::start);
+                    hasRebuiltTree = true;
+                    repairContext
+                            .treeRebuilder()
+                            .rebuildPartition(commonRecords.partition(), this::start);
                 }
             }
-            case TreeComparison.Broken broken -> end(broken.ending());
+            case TreeComparison.Aborted aborted -> end(aborted.outcome());
         }
     }
 
     /** While the ring changes, a peer gives pages to new replicas alone. */
-    private boolean isRefill() {
-        ShardContext shard = repair.shard();
-        PendingRepair owed =
+    private boolean canBulkCopy() {
+        ShardContext shard = repairContext.shard();
+        PendingRepair pendingRepair =
                 new PendingRepair(
-                        common.partition(), common.peer(), PendingRepair.Reason.EMPTY_START);
-        return shard.engine().owed().containsKey(owed) && !shard.rings().topology().isChanging();
+                        commonRecords.partition(),
+                        commonRecords.peer(),
+                        PendingRepair.Reason.POSSIBLE_DATA_LOSS);
+        return shard.engine().pendingRepairs().containsKey(pendingRepair)
+                && !shard.rings().topology().isChanging();
     }
 
-    private void copy(@Nullable Key after) {
-        new PageFetch(repair.shard(), common, StoredRecord.MAX_COPIES, after, this::copied).start();
+    private void copyPage(@Nullable Key after) {
+        new PageFetch(
+                        repairContext.shard(),
+                        commonRecords,
+                        StoredRecord.MAX_REPLICA_COUNT,
+                        after,
+                        this::onPageCopied)
+                .start();
     }
 
-    private void copied(PageFetch page) {
-        for (int i = 0; i < page.changedHere(); i++) {
-            repaired++;
-            repair.shard().happened(Event.KEY_REPAIRED);
+    private void onPageCopied(PageFetch page) {
+        for (int i = 0; i < page.locallyChangedRecords(); i++) {
+            repairedCount++;
+            repairContext.shard().recordEvent(Event.KEY_REPAIRED);
         }
-        if (page.isWhole()) {
-            page.pay(() -> copyOrCompare(page.resumeAfter()));
+        if (page.isComplete()) {
+            page.runWhenBudgetAllows(() -> copyOrCompare(page.resumeAfter()));
         } else {
             copyOrCompare(null);
         }
@@ -226,146 +252,162 @@ public final class RepairSession {
      * would prove nothing.
      */
     private void copyOrCompare(@Nullable Key resumeAfter) {
-        if (!epoch.equals(repair.shard().epoch())) {
-            end(Ending.REFUSED);
+        if (!epoch.equals(repairContext.shard().epoch())) {
+            end(Outcome.REFUSED);
         } else if (resumeAfter == null) {
             start();
         } else {
-            copy(resumeAfter);
+            copyPage(resumeAfter);
         }
     }
 
     /** What a run is called back with may come before this returns. */
-    private void nextRuns() {
-        if (beginningRuns) {
+    private void startSearches() {
+        if (isStartingSearches) {
             return;
         }
-        beginningRuns = true;
-        while (broken == null && runsInProgress < MAX_RUNS && !runs.isEmpty()) {
-            LeafRun run = runs.remove();
-            runsInProgress++;
-            new DifferingKeys(repair, common, run, this::found).look();
+        isStartingSearches = true;
+        while (abortReason == null
+                && searchesInProgress < MAX_CONCURRENT_SEARCHES
+                && !pendingSpans.isEmpty()) {
+            LeafSpan span = pendingSpans.remove();
+            searchesInProgress++;
+            new DifferingKeySearch(repairContext, commonRecords, span, this::onKeysFound)
+                    .findNextBatch();
         }
-        beginningRuns = false;
-        if (runsInProgress == 0 && !runsAreOver) {
-            runsAreOver = true;
-            if (broken != null) {
-                end(broken);
+        isStartingSearches = false;
+        if (searchesInProgress == 0 && !areSearchesFinished) {
+            areSearchesFinished = true;
+            if (abortReason != null) {
+                end(abortReason);
             } else if (failedToRepair) {
-                end(Ending.DIFFERENT);
+                end(Outcome.DIFFERENT);
             } else {
-                lookAgain();
+                recheckTrees();
             }
         }
     }
 
-    private void found(DifferingKeys run) {
-        if (run.broken() != null) {
-            broken = run.broken();
-            runsInProgress--;
-        } else if (run.keys().isEmpty()) {
-            proceed(run);
+    private void onKeysFound(DifferingKeySearch search) {
+        if (search.failure() != null) {
+            abortReason = search.failure();
+            searchesInProgress--;
+        } else if (search.currentBatch().isEmpty()) {
+            continueSearch(search);
         } else {
-            toRepair.add(run);
-            repair();
+            searchesAwaitingRepair.add(search);
+            repairFoundKeys();
         }
-        nextRuns();
+        startSearches();
     }
 
-    private void proceed(DifferingKeys run) {
-        if (broken == null && run.hasMore()) {
-            run.look();
+    private void continueSearch(DifferingKeySearch search) {
+        if (abortReason == null && search.hasMore()) {
+            search.findNextBatch();
         } else {
-            runsInProgress--;
+            searchesInProgress--;
         }
     }
 
     /** Repairs whatever all runs have found by now, then lets them go on. */
-    private void repair() {
-        if (inRepair.isEmpty() && !toRepair.isEmpty()) {
-            inRepair = List.copyOf(toRepair);
-            toRepair.clear();
-            List<Key> keys = inRepair.stream().flatMap(run -> run.keys().stream()).toList();
-            new KeyRepairBatch(repair, common.peer(), keys, this::repaired).start();
+    private void repairFoundKeys() {
+        if (searchesInRepair.isEmpty() && !searchesAwaitingRepair.isEmpty()) {
+            searchesInRepair = List.copyOf(searchesAwaitingRepair);
+            searchesAwaitingRepair.clear();
+            List<Key> keys =
+                    searchesInRepair.stream()
+                            .flatMap(search -> search.currentBatch().stream())
+                            .toList();
+            new KeyRepairBatch(repairContext, commonRecords.peer(), keys, this::onBatchRepaired)
+                    .start();
         }
     }
 
-    private void repaired(KeyRepairBatch done) {
-        repaired += done.repaired();
-        falseRepairs += done.falseRepairs();
-        absent += done.absent();
-        if (absent > MAX_ABSENT) {
-            broken = Ending.GARBAGE;
+    private void onBatchRepaired(KeyRepairBatch batch) {
+        repairedCount += batch.repairedCount();
+        alreadyEqualCount += batch.alreadyEqualCount();
+        absentKeyCount += batch.absentCount();
+        if (absentKeyCount > MAX_ABSENT_KEYS) {
+            abortReason = Outcome.INVALID_REPLY;
         }
-        failedToRepair |= done.failed() > 0;
-        List<DifferingKeys> over = inRepair;
-        inRepair = List.of();
-        over.forEach(this::proceed);
-        repair();
-        nextRuns();
+        failedToRepair |= batch.failedCount() > 0;
+        List<DifferingKeySearch> repairedSearches = searchesInRepair;
+        searchesInRepair = List.of();
+        repairedSearches.forEach(this::continueSearch);
+        repairFoundKeys();
+        startSearches();
     }
 
-    private void lookAgain() {
-        new TreeComparison(repair, common, () -> true, this::judge).start();
+    private void recheckTrees() {
+        new TreeComparison(repairContext, commonRecords, () -> true, this::onTreesRechecked)
+                .start();
     }
 
     /** All keys are repaired: do the trees say so? */
-    private void judge(TreeComparison.Result result) {
+    private void onTreesRechecked(TreeComparison.Result result) {
         if (!(result instanceof TreeComparison.Compared compared)) {
-            end(Ending.VERIFIED);
+            end(Outcome.VERIFIED);
         } else if (compared.isEqual()) {
-            commit = compared.commit();
-            askedAtNanos = compared.askedAtNanos();
-            end(Ending.VERIFIED);
+            verifiedCommit = compared.commit();
+            startedAtNanos = compared.startedAtNanos();
+            end(Outcome.VERIFIED);
         } else {
-            compared.leaves().retain(suspects);
-            suspects = compared.leaves();
-            if (suspects.isEmpty()) {
-                end(Ending.VERIFIED);
-            } else if (looksAfterwards++ == 0) {
-                repair.shard().environment().after(PAUSE_NANOS, this::lookAgain);
+            compared.leaves().intersectWith(differingLeaves);
+            differingLeaves = compared.leaves();
+            if (differingLeaves.isEmpty()) {
+                end(Outcome.VERIFIED);
+            } else if (recheckCount++ == 0) {
+                repairContext
+                        .shard()
+                        .environment()
+                        .schedule(RECHECK_DELAY_NANOS, this::recheckTrees);
             } else {
-                runs.addAll(suspects.runs());
+                pendingSpans.addAll(differingLeaves.spans());
                 rehashNext();
             }
         }
     }
 
     private void rehashNext() {
-        LeafRun run = runs.poll();
-        if (run == null) {
-            end(Ending.VERIFIED);
+        LeafSpan span = pendingSpans.poll();
+        if (span == null) {
+            end(Outcome.VERIFIED);
             return;
         }
         // Both sides recompute the leaves. Neither is awaited for longer than the timeout.
-        ShardContext shard = repair.shard();
-        Set<NodeId> pending = new TreeSet<>(List.of(shard.self(), common.peer()));
-        Consumer<NodeId> done =
+        ShardContext shard = repairContext.shard();
+        Set<NodeId> pending = new TreeSet<>(List.of(shard.self(), commonRecords.peer()));
+        Consumer<NodeId> onRehashed =
                 node -> {
                     if (pending.remove(node) && pending.isEmpty()) {
                         rehashNext();
                     }
                 };
-        new Call(shard, common.peer(), REHASH_TIMEOUT_NANOS)
+        new PeerCall(shard, commonRecords.peer(), REHASH_TIMEOUT_NANOS)
                 .send(
                         id ->
                                 new RepairRequest.RehashLeaves(
-                                        id, shard.epoch(), common.partition(), run),
-                        _ -> done.accept(common.peer()),
-                        _ -> done.accept(common.peer()));
-        shard.environment().after(REHASH_TIMEOUT_NANOS, () -> done.accept(shard.self()));
-        repair.rebuild().leaves(common.partition(), run, () -> done.accept(shard.self()));
+                                        id, shard.epoch(), commonRecords.partition(), span),
+                        _ -> onRehashed.accept(commonRecords.peer()),
+                        _ -> onRehashed.accept(commonRecords.peer()));
+        shard.environment().schedule(REHASH_TIMEOUT_NANOS, () -> onRehashed.accept(shard.self()));
+        repairContext
+                .treeRebuilder()
+                .rehashLeaves(
+                        commonRecords.partition(), span, () -> onRehashed.accept(shard.self()));
     }
 
-    private void end(Ending ending) {
-        if (ending == Ending.GARBAGE) {
-            repair.shard().happened(Event.EXCHANGE_MET_GARBAGE);
+    private void end(Outcome outcome) {
+        if (outcome == Outcome.INVALID_REPLY) {
+            repairContext.shard().recordEvent(Event.REPAIR_REPLY_INVALID);
         }
         // The trees cannot be compared while they are rebuilt, and a ring change would wait for
         // that.
-        if (isOutgrown && !repair.shard().rings().topology().isChanging()) {
-            repair.rebuild().whole(common.partition());
+        if (needsLeafSplit && !repairContext.shard().rings().topology().isChanging()) {
+            repairContext.treeRebuilder().rebuildPartition(commonRecords.partition());
         }
-        listener.accept(new Result(ending, commit, askedAtNanos, repaired, falseRepairs));
+        listener.accept(
+                new Result(
+                        outcome, verifiedCommit, startedAtNanos, repairedCount, alreadyEqualCount));
     }
 }

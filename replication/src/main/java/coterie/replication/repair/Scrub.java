@@ -1,9 +1,9 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.PageLoop;
+import coterie.replication.shard.PartitionScanner;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class Scrub {
 
     /** How much it reads in a second at the most. */
-    static final long BYTES_PER_SECOND = 4L << 20;
+    static final long MAX_BYTES_PER_SECOND = 4L << 20;
 
     /** How much it reads in a second at the least, where the budget allows it. */
     static final long MIN_BYTES_PER_SECOND = 128L << 10;
@@ -38,24 +38,25 @@ public final class Scrub {
      * From the start of the process to the first pass, at the most: what rotted while the node was
      * down should not wait for long, but a node that starts has other things to do first.
      */
-    static final long FIRST_PAUSE_NANOS = 60_000_000_000L;
+    static final long MAX_INITIAL_DELAY_NANOS = 60_000_000_000L;
 
-    private static final int STEP_RECORDS = 256;
-    private static final long STEP_BYTES = 256L << 10;
+    private static final int PAGE_RECORDS = 256;
+    private static final long PAGE_BYTES = 256L << 10;
     private static final long SECOND_NANOS = 1_000_000_000L;
 
     private final ShardContext shard;
-    private final Completeness completeness;
+    private final DataLossTracker dataLossTracker;
     private final List<PartitionId> partitions;
-    private long passBegunNanos;
+    private long passStartNanos;
     private volatile ScrubStatus status = new ScrubStatus(0, 0, 0);
 
     /**
      * @param partitions those of the shard
      */
-    public Scrub(ShardContext shard, Completeness completeness, List<PartitionId> partitions) {
+    public Scrub(
+            ShardContext shard, DataLossTracker dataLossTracker, List<PartitionId> partitions) {
         this.shard = shard;
-        this.completeness = completeness;
+        this.dataLossTracker = dataLossTracker;
         this.partitions = new ArrayList<>(partitions);
     }
 
@@ -64,73 +65,79 @@ public final class Scrub {
      * never reach its last partitions.
      */
     public void start() {
-        long pauseNanos = shard.environment().random().nextLong(FIRST_PAUSE_NANOS);
+        long pauseNanos = shard.environment().random().nextLong(MAX_INITIAL_DELAY_NANOS);
         Collections.rotate(partitions, Math.floorMod(pauseNanos, Math.max(1, partitions.size())));
-        shard.environment().after(pauseNanos, this::beginPass);
+        shard.environment().schedule(pauseNanos, this::beginPass);
     }
 
     private void beginPass() {
-        passBegunNanos = shard.environment().nanos();
-        scrub(0);
+        passStartNanos = shard.environment().nanos();
+        scrubPartitionsFrom(0);
     }
 
     /** Reads the partitions from this index on. */
-    private void scrub(int index) {
+    private void scrubPartitionsFrom(int index) {
         if (index == partitions.size()) {
-            status = new ScrubStatus(status.passes() + 1, status.records(), status.damaged());
-            long tookNanos = shard.environment().nanos() - passBegunNanos;
-            shard.environment().after(Math.max(0, DAY_NANOS - tookNanos), this::beginPass);
+            status = new ScrubStatus(status.passes() + 1, status.records(), status.corrupt());
+            long elapsedNanos = shard.environment().nanos() - passStartNanos;
+            shard.environment().schedule(Math.max(0, DAY_NANOS - elapsedNanos), this::beginPass);
             return;
         }
         PartitionId partition = partitions.get(index);
-        HashRange range = shard.rings().reads().partitioner().range(partition);
-        PageLoop<Scan.Entry> pages =
-                new PageLoop<>(
+        HashRange range = shard.rings().readRing().partitioner().range(partition);
+        PartitionScanner<Scan.Entry> pages =
+                new PartitionScanner<>(
                         shard,
-                        after -> new Scan(partition, after, STEP_RECORDS, STEP_BYTES),
+                        after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
                         () -> true);
         pages.run(
                 (page, next) ->
                         next.accept(
-                                check(page, share(range, pages.position(), page.resumeAfter()))),
-                () -> scrub(index + 1));
+                                check(
+                                        page,
+                                        fractionBetween(
+                                                range, pages.position(), page.resumeAfter()))),
+                () -> scrubPartitionsFrom(index + 1));
     }
 
     /** Checks a page that is this share of its partition, and returns the pause after it. */
-    private long check(Page<Scan.Entry, Key> page, double share) {
-        int damaged = 0;
+    private long check(Page<Scan.Entry, Key> page, double partitionFraction) {
+        int corrupt = 0;
         for (Scan.Entry entry : page.entries()) {
-            if (!entry.held().verified()) {
-                damaged++;
-                shard.happened(Event.SCRUB_FOUND_DAMAGE);
-                completeness.verify(entry.key());
+            if (!entry.lookup().verified()) {
+                corrupt++;
+                shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
+                dataLossTracker.recoverRecord(entry.key());
             }
         }
         status =
                 new ScrubStatus(
                         status.passes(),
                         status.records() + page.entries().size(),
-                        status.damaged() + damaged);
-        long bytes = BackgroundBudget.costBytes(page);
-        long pace = paceNanos(bytes, shard.budget().isBusy() ? share / partitions.size() : 0);
-        return Math.max(pace, shard.budget().spend(bytes));
+                        status.corrupt() + corrupt);
+        long bytes = BackgroundBudget.readCostBytes(page);
+        long pauseNanos =
+                pageDurationNanos(
+                        bytes,
+                        shard.budget().isShardBusy() ? partitionFraction / partitions.size() : 0);
+        return Math.max(pauseNanos, shard.budget().spend(bytes));
     }
 
     /**
      * The share of a partition's records that lies between two keys, or from its beginning, or to
      * its end. Records stand in the order of their hashes, which spread evenly.
      */
-    static double share(HashRange range, @Nullable Key from, @Nullable Key to) {
+    static double fractionBetween(HashRange range, @Nullable Key from, @Nullable Key to) {
         long first = from == null ? range.first() : from.hash();
         long last = to == null ? range.last() : to.hash();
         return (double) ((last - first) >>> 1) / ((range.last() - range.first()) >>> 1);
     }
 
     /** How long a step of so many bytes is to take that may have this share of a day. */
-    static long paceNanos(long bytes, double share) {
+    static long pageDurationNanos(long bytes, double dayFraction) {
         return Math.clamp(
-                (long) (share * DAY_NANOS),
-                bytes * SECOND_NANOS / BYTES_PER_SECOND,
+                (long) (dayFraction * DAY_NANOS),
+                bytes * SECOND_NANOS / MAX_BYTES_PER_SECOND,
                 bytes * SECOND_NANOS / MIN_BYTES_PER_SECOND);
     }
 

@@ -5,9 +5,9 @@ package coterie.replication.repair;
  *
  * @param passes the passes that all shards have completed
  * @param records how many records were read in all
- * @param damaged how many of them failed their checksum, or were still unverified
+ * @param corrupt how many of them failed their checksum, or were still unverified
  */
-public record ScrubStatus(long passes, long records, long damaged) {
+public record ScrubStatus(long passes, long records, long corrupt) {
 
     /** Before it began. */
     public static final ScrubStatus NONE = new ScrubStatus(0, 0, 0);
@@ -15,6 +15,6 @@ public record ScrubStatus(long passes, long records, long damaged) {
     /** Of two shards together. */
     public ScrubStatus plus(ScrubStatus other) {
         return new ScrubStatus(
-                Math.min(passes, other.passes), records + other.records, damaged + other.damaged);
+                Math.min(passes, other.passes), records + other.records, corrupt + other.corrupt);
     }
 }

@@ -42,86 +42,91 @@ import org.jspecify.annotations.Nullable;
 public final class TombstoneCollector {
 
     /** The most tombstones that are proposed at a time. */
-    static final int LOT = 32;
+    static final int MAX_BATCH_SIZE = 32;
 
     /** Longer than any request lives, be it doubled or late. */
     static final long MAX_GRACE_NANOS = 70_000_000_000L;
 
     private static final long MIN_INTERVAL_NANOS = 100_000_000L;
     private static final long MAX_INTERVAL_NANOS = 10_000_000_000L;
-    private static final int PASSES_PER_GRACE = 4;
-    private static final int PAGE = 256;
+    private static final int PASSES_PER_GRACE_PERIOD = 4;
+    private static final int PAGE_ENTRIES = 256;
     private static final long ENTRY_BYTES = 64;
-    private static final long PAUSE_PER_RETAINED_NANOS = 100_000_000L;
+    private static final long PAUSE_PER_RETAINED_TOMBSTONE_NANOS = 100_000_000L;
     private static final long MAX_PAUSE_NANOS = 3_600_000_000_000L;
 
     /** How many pages of its own tombstones a replica reads to find those of a proposal. */
-    private static final int MAX_PAGES = 4;
+    private static final int MAX_PAGES_PER_PROPOSAL = 4;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** 146 years: with more, sums of nanoseconds overflow. {@link HintAges#UNKNOWN} is more. */
-    private static final long LONGEST_AGE_MILLIS = Long.MAX_VALUE / NANOS_PER_MILLI / 2;
+    private static final long MAX_HINT_AGE_MILLIS = Long.MAX_VALUE / NANOS_PER_MILLI / 2;
 
     private final ShardContext shard;
     private final AntiEntropy antiEntropy;
-    private final PrunedContextEntries forgotten;
+    private final PrunedContextEntries prunedEntries;
     private final List<PartitionId> partitions;
     private final long graceNanos;
     private final Map<PartitionId, PurgeProof> proofs = new TreeMap<>();
-    private final Map<NodeId, Long> noHintBefore = new TreeMap<>();
-    private final NavigableSet<PartitionId> due = new TreeSet<>();
+    private final Map<NodeId, Long> oldestHintNanosByMember = new TreeMap<>();
+    private final NavigableSet<PartitionId> duePartitions = new TreeSet<>();
     private final Map<PartitionId, Long> pausedUntilNanos = new TreeMap<>();
-    private final CounterFolder folder;
+    private final CounterCompactor counterCompactor;
     private boolean collecting;
 
     /**
      * @param antiEntropy knows which exchanges have verified what
-     * @param forgotten told of what is forgotten of contexts
+     * @param prunedEntries told of what is forgotten of contexts
      * @param partitions those of the shard
      */
     public TombstoneCollector(
             ShardContext shard,
             AntiEntropy antiEntropy,
-            PrunedContextEntries forgotten,
+            PrunedContextEntries prunedEntries,
             List<PartitionId> partitions) {
         this.shard = shard;
-        this.forgotten = forgotten;
+        this.prunedEntries = prunedEntries;
         this.antiEntropy = antiEntropy;
         long minAgeMillis = shard.settings().repair().tombstoneMinAgeMillis();
         this.graceNanos =
                 Math.min(MAX_GRACE_NANOS / NANOS_PER_MILLI, minAgeMillis) * NANOS_PER_MILLI;
         this.partitions = partitions;
-        this.folder = new CounterFolder(shard, this::isProven);
-        beginProofs();
+        this.counterCompactor = new CounterCompactor(shard, this::isCoveredByPurgeProof);
+        restartProofs();
     }
 
-    private void beginProofs() {
+    private void restartProofs() {
         proofs.clear();
-        due.clear();
+        duePartitions.clear();
         for (PartitionId partition : partitions) {
-            if (shard.holders().now(partition).contains(shard.self())) {
+            if (shard.placement().readReplicas(partition).contains(shard.self())) {
                 proofs.put(partition, new PurgeProof(graceNanos));
             }
         }
     }
 
     /** The shard goes by another epoch: what was proven is not by the replicas of now. */
-    public void ringChanged() {
-        beginProofs();
-        noHintBefore.keySet().removeIf(member -> !shard.rings().topology().hasMember(member));
+    public void onRingChanged() {
+        restartProofs();
+        oldestHintNanosByMember
+                .keySet()
+                .removeIf(member -> !shard.rings().topology().hasMember(member));
     }
 
     /** Begins to collect. */
     public void start() {
         long interval =
-                Math.clamp(graceNanos / PASSES_PER_GRACE, MIN_INTERVAL_NANOS, MAX_INTERVAL_NANOS);
-        long jitter = shard.environment().random().nextLong(interval / PASSES_PER_GRACE + 1);
+                Math.clamp(
+                        graceNanos / PASSES_PER_GRACE_PERIOD,
+                        MIN_INTERVAL_NANOS,
+                        MAX_INTERVAL_NANOS);
+        long jitter = shard.environment().random().nextLong(interval / PASSES_PER_GRACE_PERIOD + 1);
         shard.environment()
-                .after(
+                .schedule(
                         interval + jitter,
                         () -> {
-                            pass();
+                            runPass();
                             start();
                         });
     }
@@ -129,198 +134,232 @@ public final class TombstoneCollector {
     /**
      * A member has answered a request of this node.
      *
-     * @param askedAtNanos when it was asked, on this node's clock
+     * @param requestedAtNanos when it was asked, on this node's clock
      * @param ageMillis the age of its oldest hint when it answered, or less than 0 for no hint
      */
-    public void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
+    public void onOldestHintReported(NodeId member, long requestedAtNanos, long ageMillis) {
         // A peer may say anything: an age that no clock can tell is as good as none.
-        if (ageMillis > LONGEST_AGE_MILLIS) {
+        if (ageMillis > MAX_HINT_AGE_MILLIS) {
             return;
         }
-        long since = askedAtNanos - Math.max(0, ageMillis) * NANOS_PER_MILLI;
-        noHintBefore.merge(member, since, (one, other) -> one - other > 0 ? one : other);
+        long oldestHintNanos = requestedAtNanos - Math.max(0, ageMillis) * NANOS_PER_MILLI;
+        oldestHintNanosByMember.merge(
+                member,
+                oldestHintNanos,
+                (previous, reported) -> previous - reported > 0 ? previous : reported);
     }
 
-    private void pass() {
-        shard.tellOwnOldestHint();
-        if (!shard.holders().areSettled()) {
+    private void runPass() {
+        shard.publishOldestHintAge();
+        if (!shard.placement().isRebalanceComplete()) {
             return;
         }
         long now = shard.environment().nanos();
-        Long hints = noHintBefore(now);
+        Long oldestHintCreatedNanos = oldestHintCreatedNanos(now);
         proofs.forEach((partition, proof) -> {
-            boolean proven = proof.step(now, exchanges(partition), hints);
-            if (proven && shard.holders().now(partition).getFirst().equals(shard.self())) {
-                folder.visit(partition);
+            boolean proven =
+                    proof.advance(now, lastVerifiedSessions(partition), oldestHintCreatedNanos);
+            if (proven
+                    && shard.placement().readReplicas(partition).getFirst().equals(shard.self())) {
+                counterCompactor.schedule(partition);
                 if (pausedUntilNanos.getOrDefault(partition, now) - now <= 0) {
-                    due.add(partition);
+                    duePartitions.add(partition);
                 }
             }
         });
         if (!collecting) {
             collecting = true;
-            next();
+            collectNextPartition();
         }
     }
 
     /** Before when no hint of any member was first written; null while not all have spoken. */
-    private @Nullable Long noHintBefore(long nowNanos) {
-        long longestAgo = 0;
-        for (Member member : shard.rings().reads().members()) {
-            Long since = noHintBefore.get(member.id());
-            if (since == null) {
+    private @Nullable Long oldestHintCreatedNanos(long nowNanos) {
+        long maxAgeNanos = 0;
+        for (Member member : shard.rings().readRing().members()) {
+            Long oldestHintNanos = oldestHintNanosByMember.get(member.id());
+            if (oldestHintNanos == null) {
                 return null;
             }
-            longestAgo = Math.max(longestAgo, nowNanos - since);
+            maxAgeNanos = Math.max(maxAgeNanos, nowNanos - oldestHintNanos);
         }
-        return nowNanos - longestAgo;
+        return nowNanos - maxAgeNanos;
     }
 
-    private List<RepairSession.@Nullable Result> exchanges(PartitionId partition) {
-        List<RepairSession.@Nullable Result> exchanges = new ArrayList<>();
-        for (NodeId replica : shard.holders().now(partition)) {
+    private List<RepairSession.@Nullable Result> lastVerifiedSessions(PartitionId partition) {
+        List<RepairSession.@Nullable Result> sessions = new ArrayList<>();
+        for (NodeId replica : shard.placement().readReplicas(partition)) {
             if (!replica.equals(shard.self())) {
-                exchanges.add(antiEntropy.lastVerified(new PartitionPeer(partition, replica)));
+                sessions.add(
+                        antiEntropy.lastVerifiedSession(new PartitionPeer(partition, replica)));
             }
         }
-        return exchanges;
+        return sessions;
     }
 
-    private void next() {
-        PartitionId partition = due.pollFirst();
+    private void collectNextPartition() {
+        PartitionId partition = duePartitions.pollFirst();
         if (partition == null) {
             collecting = false;
         } else {
-            visit(partition, null);
+            scanPartition(partition, null);
         }
     }
 
-    private void visit(PartitionId partition, @Nullable Key after) {
+    private void scanPartition(PartitionId partition, @Nullable Key after) {
         shard.engine()
                 .scan(
-                        new TombstoneScan(partition, after, PAGE),
+                        new TombstoneScan(partition, after, PAGE_ENTRIES),
                         page -> {
                             if (page == null) {
-                                next();
+                                collectNextPartition();
                             } else {
-                                visited(partition, after, page);
+                                onPageScanned(partition, after, page);
                             }
                         });
     }
 
-    private void visited(
+    private void onPageScanned(
             PartitionId partition, @Nullable Key after, Page<TombstoneScan.Entry, Key> page) {
         Key resume = page.resumeAfter();
-        Runnable then = resume == null ? this::next : () -> visit(partition, resume);
-        List<Ripe> ripe = new ArrayList<>();
-        Key before = after;
+        Runnable onDone =
+                resume == null
+                        ? this::collectNextPartition
+                        : () -> scanPartition(partition, resume);
+        List<Candidate> candidates = new ArrayList<>();
+        Key previousKey = after;
         for (TombstoneScan.Entry entry : page.entries()) {
-            if (mayGo(partition, entry)) {
-                ripe.add(new Ripe(entry, before));
+            if (canPurge(partition, entry)) {
+                candidates.add(new Candidate(entry, previousKey));
             }
-            before = entry.key();
+            previousKey = entry.key();
         }
-        postpone(partition, page.entries().stream().filter(this::isRetained).count());
-        long wait = shard.budget().spend(page.entries().size() * ENTRY_BYTES);
-        shard.environment().after(wait, () -> read(ripe, found -> propose(partition, found, then)));
+        postponeNextScan(partition, page.entries().stream().filter(this::isRetainedByFeed).count());
+        long waitNanos = shard.budget().spend(page.entries().size() * ENTRY_BYTES);
+        shard.environment()
+                .schedule(
+                        waitNanos,
+                        () ->
+                                readCandidates(
+                                        candidates,
+                                        purgeables -> propose(partition, purgeables, onDone)));
     }
 
-    CounterFolder folder() {
-        return folder;
+    CounterCompactor counterCompactor() {
+        return counterCompactor;
     }
 
-    private boolean isProven(PartitionId partition, long commit) {
+    private boolean isCoveredByPurgeProof(PartitionId partition, long commit) {
         PurgeProof proof = proofs.get(partition);
-        return proof != null && shard.holders().areSettled() && proof.covers(commit);
+        return proof != null && shard.placement().isRebalanceComplete() && proof.covers(commit);
     }
 
-    private boolean mayGo(PartitionId partition, TombstoneScan.Entry entry) {
+    private boolean canPurge(PartitionId partition, TombstoneScan.Entry entry) {
         long age = shard.environment().wallMillis() - entry.storedAtMillis();
-        return isProven(partition, entry.commit())
-                && !isRetained(entry)
+        return isCoveredByPurgeProof(partition, entry.commit())
+                && !isRetainedByFeed(entry)
                 && age >= shard.settings().repair().tombstoneMinAgeMillis();
     }
 
-    private boolean isRetained(TombstoneScan.Entry entry) {
-        long millis = entry.idle().isEmpty() ? shard.feedRetentionMillis(entry.key()) : 0;
-        return millis > 0 && shard.environment().wallMillis() - entry.storedAtMillis() < millis;
+    private boolean isRetainedByFeed(TombstoneScan.Entry entry) {
+        long retentionMillis =
+                entry.prunableEntries().isEmpty() ? shard.feedRetentionMillis(entry.key()) : 0;
+        return retentionMillis > 0
+                && shard.environment().wallMillis() - entry.storedAtMillis() < retentionMillis;
     }
 
     /** Tombstones that a feed retains would otherwise be scanned every few minutes, for days. */
-    private void postpone(PartitionId partition, long retained) {
+    private void postponeNextScan(PartitionId partition, long retained) {
         if (retained > 0) {
             long now = shard.environment().nanos();
-            long before = Math.max(0, pausedUntilNanos.getOrDefault(partition, now) - now);
+            long remainingPauseNanos =
+                    Math.max(0, pausedUntilNanos.getOrDefault(partition, now) - now);
             pausedUntilNanos.put(
                     partition,
-                    now + Math.min(MAX_PAUSE_NANOS, before + retained * PAUSE_PER_RETAINED_NANOS));
+                    now
+                            + Math.min(
+                                    MAX_PAUSE_NANOS,
+                                    remainingPauseNanos
+                                            + retained * PAUSE_PER_RETAINED_TOMBSTONE_NANOS));
         }
     }
 
     /** An entry of the tombstone scan, and the key before it. */
-    private record Ripe(TombstoneScan.Entry entry, @Nullable Key before) {}
+    private record Candidate(TombstoneScan.Entry entry, @Nullable Key previousKey) {}
 
     /** The purgeable part of a stored record. */
-    private record Found(Purge collect, int copies, @Nullable Key before) {}
+    private record Purgeable(Purge purge, int replicaCount, @Nullable Key previousKey) {}
 
     /** Reads what is held under the keys, in their order, but for what is not to go any more. */
-    private void read(List<Ripe> ripe, Consumer<List<Found>> listener) {
-        @Nullable Found[] found = new Found[ripe.size()];
-        int[] outstanding = {ripe.size()};
-        if (ripe.isEmpty()) {
+    private void readCandidates(List<Candidate> candidates, Consumer<List<Purgeable>> listener) {
+        @Nullable Purgeable[] purgeables = new Purgeable[candidates.size()];
+        int[] outstanding = {candidates.size()};
+        if (candidates.isEmpty()) {
             listener.accept(List.of());
         }
-        for (int i = 0; i < found.length; i++) {
-            int place = i;
-            Ripe one = ripe.get(i);
+        for (int i = 0; i < purgeables.length; i++) {
+            int index = i;
+            Candidate candidate = candidates.get(i);
             shard.engine()
                     .read(
-                            one.entry().key(),
-                            held -> {
-                                found[place] = found(one, held);
+                            candidate.entry().key(),
+                            lookup -> {
+                                purgeables[index] = toPurgeable(candidate, lookup);
                                 if (--outstanding[0] == 0) {
                                     listener.accept(
-                                            Arrays.stream(found).filter(Objects::nonNull).toList());
+                                            Arrays.stream(purgeables)
+                                                    .filter(Objects::nonNull)
+                                                    .toList());
                                 }
                             });
         }
     }
 
-    private static @Nullable Found found(Ripe ripe, RecordLookup held) {
-        if (!(held instanceof RecordLookup.Found(var record)) || !record.verified()) {
+    private static @Nullable Purgeable toPurgeable(Candidate candidate, RecordLookup lookup) {
+        if (!(lookup instanceof RecordLookup.Found(var record)) || !record.verified()) {
             return null;
         }
-        CausalContext idle = record.siblings().idle().common(ripe.entry().idle());
-        boolean goesWhole = ripe.entry().idle().isEmpty();
-        if (goesWhole ? !Purge.holdsTombstonesAlone(record) : idle.isEmpty()) {
+        CausalContext prunableEntries =
+                record.siblings()
+                        .prunableEntries()
+                        .commonEntries(candidate.entry().prunableEntries());
+        boolean purgesEntireRecord = candidate.entry().prunableEntries().isEmpty();
+        if (purgesEntireRecord ? !Purge.hasOnlyTombstones(record) : prunableEntries.isEmpty()) {
             return null;
         }
-        ExpectedVersion version = ExpectedVersion.of(ripe.entry().key(), record);
-        return new Found(new Purge(version, idle), record.copies(), ripe.before());
+        ExpectedVersion version = ExpectedVersion.of(candidate.entry().key(), record);
+        return new Purgeable(
+                new Purge(version, prunableEntries),
+                record.replicaCount(),
+                candidate.previousKey());
     }
 
-    private void propose(PartitionId partition, List<Found> found, Runnable then) {
-        if (found.isEmpty()) {
-            then.run();
+    private void propose(PartitionId partition, List<Purgeable> purgeables, Runnable onDone) {
+        if (purgeables.isEmpty()) {
+            onDone.run();
             return;
         }
-        int copies = found.getFirst().copies();
-        boolean areOfContexts = found.getFirst().collect().isOfContext();
-        List<Purge> lot = new ArrayList<>();
-        List<Found> rest = new ArrayList<>();
-        for (Found one : found) {
-            boolean isAlike =
-                    one.copies() == copies && one.collect().isOfContext() == areOfContexts;
-            if (isAlike && lot.size() < LOT) {
-                lot.add(one.collect());
+        int replicaCount = purgeables.getFirst().replicaCount();
+        boolean prunesContexts = purgeables.getFirst().purge().isContextPruning();
+        List<Purge> batch = new ArrayList<>();
+        List<Purgeable> remaining = new ArrayList<>();
+        for (Purgeable purgeable : purgeables) {
+            boolean fitsBatch =
+                    purgeable.replicaCount() == replicaCount
+                            && purgeable.purge().isContextPruning() == prunesContexts;
+            if (fitsBatch && batch.size() < MAX_BATCH_SIZE) {
+                batch.add(purgeable.purge());
             } else {
-                rest.add(one);
+                remaining.add(purgeable);
             }
         }
-        List<NodeId> replicas = shard.holders().now(partition);
-        List<NodeId> others = replicas.subList(1, Math.min(copies, replicas.size()));
-        var proposal = new PurgeOperation.Lot(partition, found.getFirst().before(), lot);
-        new PurgeOperation(shard, this, others, proposal, () -> propose(partition, rest, then))
+        List<NodeId> replicas = shard.placement().readReplicas(partition);
+        List<NodeId> peers = replicas.subList(1, Math.min(replicaCount, replicas.size()));
+        var proposal =
+                new PurgeOperation.PurgeBatch(
+                        partition, purgeables.getFirst().previousKey(), batch);
+        new PurgeOperation(
+                        shard, this, peers, proposal, () -> propose(partition, remaining, onDone))
                 .start();
     }
 
@@ -328,105 +367,123 @@ public final class TombstoneCollector {
      * Answers a proposer. To drop is decided by this node's own proof once more: the request may be
      * a late one, and the tombstone have come back since, in the same version.
      */
-    void asked(RepairRequest.CollectTombstones request, Consumer<PeerReply> listener) {
+    void serve(RepairRequest.CollectTombstones request, Consumer<PeerReply> listener) {
         switch (request.phase()) {
-            case AGREE -> agree(request, agreed -> listener.accept(reply(request, agreed)));
-            case DROP ->
-                    drop(
+            case AGREE ->
+                    evaluateProposal(
                             request,
-                            gone ->
+                            approvedPurges -> listener.accept(reply(request, approvedPurges)));
+            case DROP ->
+                    purgeLocally(
+                            request,
+                            dropped ->
                                     listener.accept(
                                             new RepairReply.Collected(
-                                                    request.id(), shard.epoch(), gone, List.of())));
+                                                    request.id(),
+                                                    shard.epoch(),
+                                                    dropped,
+                                                    List.of())));
         }
     }
 
-    private PeerReply reply(RepairRequest.CollectTombstones request, List<@Nullable Purge> agreed) {
-        BitSet which = new BitSet();
-        List<CausalContext> idle = new ArrayList<>();
-        for (int i = 0; i < agreed.size(); i++) {
-            Purge one = agreed.get(i);
-            which.set(i, one != null);
-            idle.add(one == null ? CausalContext.EMPTY : one.idle());
+    private PeerReply reply(
+            RepairRequest.CollectTombstones request, List<@Nullable Purge> approvedPurges) {
+        BitSet agreedIndexes = new BitSet();
+        List<CausalContext> prunableEntries = new ArrayList<>();
+        for (int i = 0; i < approvedPurges.size(); i++) {
+            Purge purge = approvedPurges.get(i);
+            agreedIndexes.set(i, purge != null);
+            prunableEntries.add(purge == null ? CausalContext.EMPTY : purge.prunableEntries());
         }
-        return new RepairReply.Collected(request.id(), shard.epoch(), which, idle);
+        return new RepairReply.Collected(
+                request.id(), shard.epoch(), agreedIndexes, prunableEntries);
     }
 
-    private void agree(
-            RepairRequest.CollectTombstones request, Consumer<List<@Nullable Purge>> answer) {
-        find(request, request.after(), new ArrayList<>(), 1, answer);
+    private void evaluateProposal(
+            RepairRequest.CollectTombstones request, Consumer<List<@Nullable Purge>> listener) {
+        findPurgeable(request, request.after(), new ArrayList<>(), 1, listener);
     }
 
     /**
      * Finds the tombstones that are held here in just this version, and what is idle here as well
      * of the contexts, as far as the proof has come to its end for them.
      */
-    private void find(
+    private void findPurgeable(
             RepairRequest.CollectTombstones request,
             @Nullable Key after,
-            List<Ripe> ripe,
-            int pages,
-            Consumer<List<@Nullable Purge>> answer) {
+            List<Candidate> candidates,
+            int pageCount,
+            Consumer<List<@Nullable Purge>> listener) {
         PartitionId partition = request.partition();
-        List<Purge> asked = request.tombstones();
-        Set<Key> wanted = new TreeSet<>();
-        asked.forEach(one -> wanted.add(one.expected().key()));
+        List<Purge> proposed = request.tombstones();
+        Set<Key> proposedKeys = new TreeSet<>();
+        proposed.forEach(purge -> proposedKeys.add(purge.expected().key()));
         shard.engine()
                 .scan(
-                        new TombstoneScan(partition, after, PAGE),
+                        new TombstoneScan(partition, after, PAGE_ENTRIES),
                         page -> {
                             if (page == null) {
-                                answer.accept(common(asked, List.of()));
+                                listener.accept(intersect(proposed, List.of()));
                                 return;
                             }
                             for (TombstoneScan.Entry entry : page.entries()) {
-                                if (wanted.contains(entry.key()) && mayGo(partition, entry)) {
-                                    ripe.add(new Ripe(entry, null));
+                                if (proposedKeys.contains(entry.key())
+                                        && canPurge(partition, entry)) {
+                                    candidates.add(new Candidate(entry, null));
                                 }
                             }
                             Key resume = page.resumeAfter();
-                            boolean isEnough =
-                                    resume == null || pages == MAX_PAGES || isBeyond(resume, asked);
-                            if (isEnough) {
-                                read(ripe, found -> answer.accept(common(asked, found)));
+                            boolean isScanDone =
+                                    resume == null
+                                            || pageCount == MAX_PAGES_PER_PROPOSAL
+                                            || hasReachedLastKey(resume, proposed);
+                            if (isScanDone) {
+                                readCandidates(
+                                        candidates,
+                                        purgeables ->
+                                                listener.accept(intersect(proposed, purgeables)));
                             } else {
-                                find(request, resume, ripe, pages + 1, answer);
+                                findPurgeable(request, resume, candidates, pageCount + 1, listener);
                             }
                         });
     }
 
-    private static boolean isBeyond(Key key, List<Purge> asked) {
-        return asked.isEmpty() || Scan.ORDER.compare(key, asked.getLast().expected().key()) >= 0;
+    private static boolean hasReachedLastKey(Key key, List<Purge> proposed) {
+        return proposed.isEmpty()
+                || Scan.ORDER.compare(key, proposed.getLast().expected().key()) >= 0;
     }
 
     /** For each place what of it may go here, too, or null. */
-    private static List<@Nullable Purge> common(List<Purge> asked, List<Found> found) {
-        List<@Nullable Purge> common = new ArrayList<>(asked.size());
-        for (Purge one : asked) {
-            common.add(
-                    found.stream()
-                            .map(held -> common(one, held.collect()))
+    private static List<@Nullable Purge> intersect(
+            List<Purge> proposed, List<Purgeable> purgeables) {
+        List<@Nullable Purge> approvedPurges = new ArrayList<>(proposed.size());
+        for (Purge purge : proposed) {
+            approvedPurges.add(
+                    purgeables.stream()
+                            .map(local -> intersect(purge, local.purge()))
                             .filter(Objects::nonNull)
                             .findFirst()
                             .orElse(null));
         }
-        return common;
+        return approvedPurges;
     }
 
-    private static @Nullable Purge common(Purge asked, Purge held) {
-        if (asked.isOfContext() && asked.expected().key().equals(held.expected().key())) {
-            CausalContext idle = asked.idle().common(held.idle());
-            return idle.isEmpty() ? null : new Purge(held.expected(), idle);
+    private static @Nullable Purge intersect(Purge proposed, Purge local) {
+        if (proposed.isContextPruning()
+                && proposed.expected().key().equals(local.expected().key())) {
+            CausalContext prunableEntries =
+                    proposed.prunableEntries().commonEntries(local.prunableEntries());
+            return prunableEntries.isEmpty() ? null : new Purge(local.expected(), prunableEntries);
         }
-        return asked.equals(held) ? held : null;
+        return proposed.equals(local) ? local : null;
     }
 
     /** Forgets these here, unless they have changed or this node cannot prove that they may go. */
-    void drop(RepairRequest.CollectTombstones request, Consumer<BitSet> listener) {
-        agree(
+    void purgeLocally(RepairRequest.CollectTombstones request, Consumer<BitSet> listener) {
+        evaluateProposal(
                 request,
-                agreed ->
-                        new TombstoneDrop(shard, forgotten, request.tombstones(), listener)
-                                .start(agreed));
+                approvedPurges ->
+                        new LocalPurge(shard, prunedEntries, request.tombstones(), listener)
+                                .start(approvedPurges));
     }
 }

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
@@ -31,17 +31,17 @@ import org.jspecify.annotations.Nullable;
 final class TransferSource {
 
     /** What a dot of a context takes at the most, in bytes. */
-    private static final int DOT_BYTES = 32;
+    private static final int MAX_DOT_BYTES = 32;
 
     /** About what it costs to look for one version. */
-    private static final long LOOK_BYTES = 128;
+    private static final long LOOKUP_COST_BYTES = 128;
 
     private final ShardContext shard;
-    private final Completeness completeness;
+    private final DataLossTracker dataLossTracker;
 
-    TransferSource(ShardContext shard, Completeness completeness) {
+    TransferSource(ShardContext shard, DataLossTracker dataLossTracker) {
         this.shard = shard;
-        this.completeness = completeness;
+        this.dataLossTracker = dataLossTracker;
     }
 
     /**
@@ -49,46 +49,50 @@ final class TransferSource {
      * this one is an old replica, and the other is to have just these when the change comes to its
      * end.
      */
-    boolean serves(NodeId from, RepairRequest.FetchRecords fetch) {
-        ReplicaPlacement holders = shard.holders();
+    boolean canServe(NodeId from, RepairRequest.FetchRecords fetch) {
+        ReplicaPlacement placement = shard.placement();
         if (!shard.rings().topology().isChanging()) {
-            return holders.commonCopies(fetch.partition(), from).contains(fetch.minCopies());
+            return placement
+                    .sharedMinReplicaCounts(fetch.partition(), from)
+                    .contains(fetch.minReplicaCount());
         }
-        int place = holders.besides(fetch.partition()).indexOf(from);
-        return holders.isBeginning()
-                && holders.now(fetch.partition()).contains(shard.self())
-                && place >= 0
-                && fetch.minCopies() == place + 1;
+        int position = placement.extraWriteReplicas(fetch.partition()).indexOf(from);
+        return placement.isBuildingNewReplicas()
+                && placement.readReplicas(fetch.partition()).contains(shard.self())
+                && position >= 0
+                && fetch.minReplicaCount() == position + 1;
     }
 
     /** Answers a request that it serves. */
-    void fetched(NodeId from, RepairRequest.FetchRecords fetch) {
+    void serveFetch(NodeId from, RepairRequest.FetchRecords fetch) {
         if (fetch.after() == null) {
-            lookAtRoots(from, fetch, new ArrayList<>());
+            scanIfWorthwhile(from, fetch, new ArrayList<>());
         } else {
             scan(from, fetch);
         }
     }
 
-    private void lookAtRoots(NodeId from, RepairRequest.FetchRecords fetch, List<TreeView> roots) {
-        List<Integer> copies = List.of(1, fetch.minCopies(), fetch.maxCopies() + 1);
-        if (roots.size() < copies.size()) {
-            TreeQuery next = TreeQuery.root(fetch.partition(), copies.get(roots.size()));
+    private void scanIfWorthwhile(
+            NodeId from, RepairRequest.FetchRecords fetch, List<TreeView> roots) {
+        List<Integer> replicaCounts =
+                List.of(1, fetch.minReplicaCount(), fetch.maxReplicaCount() + 1);
+        if (roots.size() < replicaCounts.size()) {
+            TreeQuery next = TreeQuery.root(fetch.partition(), replicaCounts.get(roots.size()));
             shard.engine()
-                    .tree(
+                    .readTreeNode(
                             next,
                             root -> {
                                 if (root == null || !root.trusted()) {
                                     scan(from, fetch);
                                 } else {
                                     roots.add(root);
-                                    lookAtRoots(from, fetch, roots);
+                                    scanIfWorthwhile(from, fetch, roots);
                                 }
                             });
         } else if (isWorthAScan(roots.get(0), roots.get(1), roots.get(2))) {
             scan(from, fetch);
         } else {
-            answer(from, fetch, List.of(), null, 0);
+            sendReply(from, fetch, List.of(), null, 0);
         }
     }
 
@@ -97,18 +101,19 @@ final class TransferSource {
      * others of fewer copies. The comparison that follows finds those.
      *
      * @param all the tree of all records
-     * @param least of those with the least number of copies that is asked for, or more
-     * @param beyond of those with more than is asked for
+     * @param atLeastMin of those with the least number of copies that is asked for, or more
+     * @param aboveMax of those with more than is asked for
      */
-    private static boolean isWorthAScan(TreeView all, TreeView least, TreeView beyond) {
-        boolean areNone = least.own().equals(beyond.own());
-        boolean areFew = least.children().stream().anyMatch(VersionDigest::isNone);
-        boolean areAmongOthers = !all.own().equals(least.own());
-        return !areNone && !(areFew && areAmongOthers);
+    private static boolean isWorthAScan(TreeView all, TreeView atLeastMin, TreeView aboveMax) {
+        boolean hasNoMatches = atLeastMin.digest().equals(aboveMax.digest());
+        boolean hasFewMatches = atLeastMin.children().stream().anyMatch(VersionDigest::isNone);
+        boolean hasOtherRecords = !all.digest().equals(atLeastMin.digest());
+        return !hasNoMatches && !(hasFewMatches && hasOtherRecords);
     }
 
     private void scan(NodeId from, RepairRequest.FetchRecords fetch) {
-        int bytes = Math.clamp(shard.budget().transferPageBytes(), 1, RepairRequest.RECORDS_BYTES);
+        int bytes =
+                Math.clamp(shard.budget().maxTransferPageBytes(), 1, RepairRequest.MAX_PAGE_BYTES);
         Scan scan = new Scan(fetch.partition(), fetch.after(), RepairRequest.MAX_RECORDS, bytes);
         shard.engine()
                 .scan(
@@ -120,93 +125,94 @@ final class TransferSource {
                                         from,
                                         new PeerReply.Refused(fetch.id(), shard.epoch(), reason));
                             } else {
-                                answer(from, fetch, page);
+                                sendReply(from, fetch, page);
                             }
                         });
     }
 
     /** As much of the page as fits an answer, but one record at least. */
-    private void answer(NodeId from, RepairRequest.FetchRecords fetch, Page<Scan.Entry, Key> page) {
-        List<RepairReply.Copy> copies = new ArrayList<>(page.entries().size());
+    private void sendReply(
+            NodeId from, RepairRequest.FetchRecords fetch, Page<Scan.Entry, Key> page) {
+        List<RepairReply.RecordCopy> records = new ArrayList<>(page.entries().size());
         long bytes = 0;
         Key last = fetch.after();
         for (Scan.Entry entry : page.entries()) {
-            if (entry.held() instanceof RecordLookup.Found(StoredRecord record)
-                    && record.copies() >= fetch.minCopies()
-                    && record.copies() <= fetch.maxCopies()) {
-                bytes += weightBytes(entry.key(), record);
-                if (bytes > RepairRequest.RECORDS_BYTES && !copies.isEmpty()) {
-                    answer(from, fetch, copies, last, BackgroundBudget.costBytes(page));
+            if (entry.lookup() instanceof RecordLookup.Found(StoredRecord record)
+                    && record.replicaCount() >= fetch.minReplicaCount()
+                    && record.replicaCount() <= fetch.maxReplicaCount()) {
+                bytes += estimateBytes(entry.key(), record);
+                if (bytes > RepairRequest.MAX_PAGE_BYTES && !records.isEmpty()) {
+                    sendReply(from, fetch, records, last, BackgroundBudget.readCostBytes(page));
                     return;
                 }
-                copies.add(new RepairReply.Copy(entry.key(), record.shared()));
-            } else if (entry.held() instanceof RecordLookup.Damaged) {
-                completeness.verify(entry.key());
+                records.add(new RepairReply.RecordCopy(entry.key(), record.toReplicated()));
+            } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
+                dataLossTracker.recoverRecord(entry.key());
             }
             last = entry.key();
         }
-        answer(from, fetch, copies, page.resumeAfter(), BackgroundBudget.costBytes(page));
+        sendReply(from, fetch, records, page.resumeAfter(), BackgroundBudget.readCostBytes(page));
     }
 
-    private static long weightBytes(Key key, StoredRecord record) {
+    private static long estimateBytes(Key key, StoredRecord record) {
         CausalContext context = record.siblings().context();
-        return Hint.weightBytes(key, record)
-                + (long) DOT_BYTES * (context.vector().size() + context.singles().size());
+        return Hint.accountedBytes(key, record)
+                + (long) MAX_DOT_BYTES * (context.vector().size() + context.singleDots().size());
     }
 
-    private void answer(
+    private void sendReply(
             NodeId from,
             RepairRequest.FetchRecords fetch,
-            List<RepairReply.Copy> copies,
+            List<RepairReply.RecordCopy> records,
             @Nullable Key resumeAfter,
             long costBytes) {
-        later(
+        sendThrottled(
                 from,
-                new RepairReply.Records(fetch.id(), shard.epoch(), copies, resumeAfter),
-                shard.budget().transferCostBytes(copies.size(), costBytes));
+                new RepairReply.Records(fetch.id(), shard.epoch(), records, resumeAfter),
+                shard.budget().transferCostBytes(records.size(), costBytes));
     }
 
-    private void later(NodeId to, PeerReply reply, long costBytes) {
-        long wait = shard.budget().spendWithin(costBytes, PageFetch.TIMEOUT_NANOS / 2);
-        if (wait > 0) {
-            shard.environment().after(wait, () -> shard.reply(to, reply));
+    private void sendThrottled(NodeId to, PeerReply reply, long costBytes) {
+        long waitNanos = shard.budget().spendWithMaxWait(costBytes, PageFetch.TIMEOUT_NANOS / 2);
+        if (waitNanos > 0) {
+            shard.environment().schedule(waitNanos, () -> shard.reply(to, reply));
         } else {
             shard.reply(to, reply);
         }
     }
 
     /** Says which of the versions are not held here, just so and durably. */
-    void asked(NodeId from, RepairRequest.FindMissing find) {
+    void serveFindMissing(NodeId from, RepairRequest.FindMissing find) {
         List<ExpectedVersion> versions = find.versions();
         BitSet missing = new BitSet();
         int[] outstanding = {versions.size()};
         if (versions.isEmpty()) {
-            answer(from, find, missing);
+            sendReply(from, find, missing);
         }
         for (int i = 0; i < versions.size(); i++) {
-            int place = i;
+            int index = i;
             ExpectedVersion version = versions.get(i);
             shard.engine()
                     .read(
                             version.key(),
-                            held -> {
-                                missing.set(place, !isHeld(version, held));
+                            lookup -> {
+                                missing.set(index, !isStored(version, lookup));
                                 if (--outstanding[0] == 0) {
-                                    answer(from, find, missing);
+                                    sendReply(from, find, missing);
                                 }
                             });
         }
     }
 
-    private static boolean isHeld(ExpectedVersion version, RecordLookup held) {
-        return held instanceof RecordLookup.Found(StoredRecord record)
+    private static boolean isStored(ExpectedVersion version, RecordLookup lookup) {
+        return lookup instanceof RecordLookup.Found(StoredRecord record)
                 && ExpectedVersion.of(version.key(), record).equals(version);
     }
 
-    private void answer(NodeId from, RepairRequest.FindMissing find, BitSet missing) {
-        later(
+    private void sendReply(NodeId from, RepairRequest.FindMissing find, BitSet missing) {
+        sendThrottled(
                 from,
                 new RepairReply.Missing(find.id(), shard.epoch(), missing),
-                LOOK_BYTES * find.versions().size());
+                LOOKUP_COST_BYTES * find.versions().size());
     }
 }

@@ -27,13 +27,13 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final CommonRecords common;
+    private final CommonRecords commonRecords;
     private final BooleanSupplier mayDescend;
-    private final Deque<Node> unasked = new ArrayDeque<>();
-    private final long askedAtNanos;
+    private final Deque<Node> queuedNodes = new ArrayDeque<>();
+    private final long startedAtNanos;
     private TreeShape shape;
     private DifferingLeaves leaves = new DifferingLeaves(0);
-    private boolean isOutgrown;
+    private boolean needsLeafSplit;
     private int inFlight;
     private long commit;
 
@@ -42,15 +42,15 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
      * @param listener hears of any other end
      */
     TreeComparison(
-            RepairContext repair,
-            CommonRecords common,
+            RepairContext repairContext,
+            CommonRecords commonRecords,
             BooleanSupplier mayDescend,
             Consumer<Result> listener) {
-        super(repair.shard(), TIMEOUT_NANOS, listener);
-        this.common = common;
+        super(repairContext.shard(), TIMEOUT_NANOS, listener);
+        this.commonRecords = commonRecords;
         this.mayDescend = mayDescend;
-        this.shape = repair.treeShape();
-        this.askedAtNanos = shard().environment().nanos();
+        this.shape = repairContext.treeShape();
+        this.startedAtNanos = shard().environment().nanos();
     }
 
     /** The result of the comparison. */
@@ -61,11 +61,12 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
      * held when it was asked, both have, but for what stands under the leaves that differ.
      *
      * @param commit the number of this shard's commit after which its root was looked at
-     * @param askedAtNanos when that was
+     * @param startedAtNanos when that was
      * @param leaves those that differ
-     * @param isOutgrown whether this shard's leaves are to be split
+     * @param needsLeafSplit whether this shard's leaves are to be split
      */
-    record Compared(long commit, long askedAtNanos, DifferingLeaves leaves, boolean isOutgrown)
+    record Compared(
+            long commit, long startedAtNanos, DifferingLeaves leaves, boolean needsLeafSplit)
             implements Result {
 
         boolean isEqual() {
@@ -74,33 +75,33 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
     }
 
     /** This shard's own trees of the partition are to be rebuilt first. */
-    enum Untrusted implements Result {
+    enum LocalTreeUntrusted implements Result {
         UNTRUSTED
     }
 
     /** The comparison was aborted. */
-    record Broken(RepairSession.Ending ending) implements Result {}
+    record Aborted(RepairSession.Outcome outcome) implements Result {}
 
     void start() {
         armDeadline();
-        unasked.add(new Node(0, 0));
-        askOn();
+        queuedNodes.add(new Node(0, 0));
+        compareQueuedNodes();
     }
 
-    private void askOn() {
-        while (!hasEnded() && inFlight < MAX_IN_FLIGHT && !unasked.isEmpty()) {
-            Node node = unasked.remove();
+    private void compareQueuedNodes() {
+        while (!hasEnded() && inFlight < MAX_IN_FLIGHT && !queuedNodes.isEmpty()) {
+            Node node = queuedNodes.remove();
             // Added levels only narrow the listing, so they are skipped rather than time out.
             if (node.level >= shape.baseDepth()
-                    && shard().environment().nanos() - askedAtNanos > TIMEOUT_NANOS / 2) {
-                node.differs();
+                    && shard().environment().nanos() - startedAtNanos > TIMEOUT_NANOS / 2) {
+                node.markLeavesDiffering();
             } else {
                 inFlight++;
-                node.ask();
+                node.compare();
             }
         }
         if (!hasEnded() && inFlight == 0) {
-            finish(new Compared(commit, askedAtNanos, leaves, isOutgrown));
+            finish(new Compared(commit, startedAtNanos, leaves, needsLeafSplit));
         }
     }
 
@@ -108,104 +109,109 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
     private final class Node {
         private final int level;
         private final int index;
-        private List<VersionDigest> children = List.of();
+        private List<VersionDigest> localChildren = List.of();
 
         Node(int level, int index) {
             this.level = level;
             this.index = index;
         }
 
-        void differs() {
-            int width = shape.leaves() / shape.width(level);
-            leaves.differ(index * width, (index + 1) * width);
+        void markLeavesDiffering() {
+            int width = shape.leafCount() / shape.width(level);
+            leaves.markDiffering(index * width, (index + 1) * width);
         }
 
-        void ask() {
-            PartitionId partition = common.partition();
+        void compare() {
+            PartitionId partition = commonRecords.partition();
             shard().engine()
-                    .tree(
-                            new TreeQuery(partition, common.minCopies(), level, index),
-                            this::askPeer);
+                    .readTreeNode(
+                            new TreeQuery(partition, commonRecords.minReplicaCount(), level, index),
+                            this::onLocalDigests);
         }
 
-        private void askPeer(@Nullable TreeView view) {
+        private void onLocalDigests(@Nullable TreeView view) {
             if (view == null) {
-                finish(new Broken(RepairSession.Ending.of(PeerReply.Reason.OVERLOADED)));
+                finish(new Aborted(RepairSession.Outcome.of(PeerReply.Reason.OVERLOADED)));
             }
             if (view == null || hasEnded()) {
                 return;
             }
-            children = view.children();
+            localChildren = view.children();
             if (level == 0) {
                 commit = view.commit();
                 shape = shape.withSplits(view.splits());
                 leaves = new DifferingLeaves(view.splits());
-                isOutgrown = view.isOutgrown();
+                needsLeafSplit = view.needsSplit();
             }
             if (!view.trusted() || view.splits() != shape.splits()) {
-                finish(Untrusted.UNTRUSTED);
+                finish(LocalTreeUntrusted.UNTRUSTED);
             } else {
                 call(
-                        common.peer(),
+                        commonRecords.peer(),
                         this::request,
-                        this::answered,
-                        failure -> finish(new Broken(RepairSession.Ending.of(failure))));
+                        this::onPeerDigests,
+                        failure -> finish(new Aborted(RepairSession.Outcome.of(failure))));
             }
         }
 
         private RepairRequest.TreeNode request(long id) {
             return new RepairRequest.TreeNode(
-                    id, shard().epoch(), common.partition(), common.minCopies(), level, index);
+                    id,
+                    shard().epoch(),
+                    commonRecords.partition(),
+                    commonRecords.minReplicaCount(),
+                    level,
+                    index);
         }
 
-        private void answered(RepairReply.TreeDigests digests) {
+        private void onPeerDigests(RepairReply.TreeDigests digests) {
             if (!digests.trusted()) {
-                finish(new Broken(RepairSession.Ending.NOT_COMPARABLE));
+                finish(new Aborted(RepairSession.Outcome.NOT_COMPARABLE));
             } else if (level >= shape.baseDepth() && digests.children().isEmpty()) {
                 inFlight--;
-                differs(); // the peer has split its leaves less often
-                askOn();
-            } else if (!addsUp(digests)) {
-                finish(new Broken(RepairSession.Ending.GARBAGE));
+                markLeavesDiffering(); // the peer has split its leaves less often
+                compareQueuedNodes();
+            } else if (!isConsistent(digests)) {
+                finish(new Aborted(RepairSession.Outcome.INVALID_REPLY));
             } else if (level == 0
-                    && !digests.children().equals(children)
+                    && !digests.children().equals(localChildren)
                     && !mayDescend.getAsBoolean()) {
-                end();
+                endWithoutResult();
             } else {
                 inFlight--;
                 descend(digests.children());
-                askOn();
+                compareQueuedNodes();
             }
         }
 
-        private boolean addsUp(RepairReply.TreeDigests digests) {
-            if (digests.children().size() != children.size()) {
+        private boolean isConsistent(RepairReply.TreeDigests digests) {
+            if (digests.children().size() != localChildren.size()) {
                 return false;
             }
             VersionDigest sum =
                     digests.children().stream().reduce(VersionDigest.NONE, VersionDigest::plus);
-            return sum.equals(digests.own());
+            return sum.equals(digests.digest());
         }
 
-        private void descend(List<VersionDigest> peers) {
-            int width = shape.leaves() / shape.width(level + 1);
-            for (int i = 0; i < peers.size(); i++) {
-                int child = index * peers.size() + i;
-                if (peers.get(i).equals(children.get(i))) {
-                    if (!peers.get(i).isNone()) {
-                        leaves.areEqual(child * width, (child + 1) * width);
+        private void descend(List<VersionDigest> peerChildren) {
+            int width = shape.leafCount() / shape.width(level + 1);
+            for (int i = 0; i < peerChildren.size(); i++) {
+                int child = index * peerChildren.size() + i;
+                if (peerChildren.get(i).equals(localChildren.get(i))) {
+                    if (!peerChildren.get(i).isNone()) {
+                        leaves.markEqual(child * width, (child + 1) * width);
                     }
                 } else if (level + 1 == shape.depth()) {
-                    leaves.differ(child, child + 1);
+                    leaves.markDiffering(child, child + 1);
                 } else {
-                    unasked.add(new Node(level + 1, child));
+                    queuedNodes.add(new Node(level + 1, child));
                 }
             }
         }
     }
 
     @Override
-    protected void expired() {
-        finish(new Broken(RepairSession.Ending.TIMED_OUT));
+    protected void onDeadline() {
+        finish(new Aborted(RepairSession.Outcome.TIMED_OUT));
     }
 }

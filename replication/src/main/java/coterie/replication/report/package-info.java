@@ -1,6 +1,6 @@
 /**
  * Transports members' status reports to the node that requests them ({@link
- * coterie.replication.report.Reporting}). Their content is opaque here.
+ * coterie.replication.report.MemberReportService}). Their content is opaque here.
  */
 @NullMarked
 package coterie.replication.report;

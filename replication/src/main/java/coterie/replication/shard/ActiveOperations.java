@@ -13,76 +13,76 @@ import org.jspecify.annotations.Nullable;
 public final class ActiveOperations {
 
     /** The most that wait for late replies after their answer. */
-    static final int MAX_LINGERING = 1_024;
+    static final int MAX_AWAITING_LATE_REPLIES = 1_024;
 
     /** The most read repairs in progress, and the most surveys. */
-    private static final int MAX_AFTER_READS = 256;
+    private static final int MAX_READ_REPAIRS_OR_CONTEXT_READS = 256;
 
-    private final Set<Operation<?>> lingering = new LinkedHashSet<>();
-    private final SendWindow repairs = new SendWindow(MAX_AFTER_READS);
-    private final SendWindow surveys = new SendWindow(MAX_AFTER_READS);
+    private final Set<Operation<?>> awaitingLateReplies = new LinkedHashSet<>();
+    private final SendWindow readRepairLimiter = new SendWindow(MAX_READ_REPAIRS_OR_CONTEXT_READS);
+    private final SendWindow contextReadLimiter = new SendWindow(MAX_READ_REPAIRS_OR_CONTEXT_READS);
     private @Nullable Operation<?> first;
     private @Nullable Operation<?> last;
 
     void add(Operation<?> operation) {
-        Operation<?> before = last;
-        operation.previous = before;
-        if (before == null) {
+        Operation<?> previous = last;
+        operation.previous = previous;
+        if (previous == null) {
             first = operation;
         } else {
-            before.next = operation;
+            previous.next = operation;
         }
         last = operation;
     }
 
     void remove(Operation<?> operation) {
-        Operation<?> before = operation.previous;
-        Operation<?> after = operation.next;
-        if (before == null) {
-            first = after;
+        Operation<?> previous = operation.previous;
+        Operation<?> next = operation.next;
+        if (previous == null) {
+            first = next;
         } else {
-            before.next = after;
+            previous.next = next;
         }
-        if (after == null) {
-            last = before;
+        if (next == null) {
+            last = previous;
         } else {
-            after.previous = before;
+            next.previous = previous;
         }
         operation.previous = null;
         operation.next = null;
     }
 
     /** Whether the operation may go on after its answer, to hear late replies. */
-    public boolean mayLinger(Operation<?> operation) {
-        return lingering.contains(operation)
-                || (lingering.size() < MAX_LINGERING
-                        && operation.hasRoomToLinger()
-                        && lingering.add(operation));
+    public boolean tryAwaitLateReplies(Operation<?> operation) {
+        return awaitingLateReplies.contains(operation)
+                || (awaitingLateReplies.size() < MAX_AWAITING_LATE_REPLIES
+                        && operation.hasMemoryToAwaitLateReplies()
+                        && awaitingLateReplies.add(operation));
     }
 
-    public void lingersNoMore(Operation<?> operation) {
-        lingering.remove(operation);
+    public void stopAwaitingLateReplies(Operation<?> operation) {
+        awaitingLateReplies.remove(operation);
     }
 
     /** While it is full, a read leaves its repair to the next one. */
-    public SendWindow repairs() {
-        return repairs;
+    public SendWindow readRepairLimiter() {
+        return readRepairLimiter;
     }
 
     /** They send no records, so large repairs keep none of them from beginning. */
-    public SendWindow surveys() {
-        return surveys;
+    public SendWindow contextReadLimiter() {
+        return contextReadLimiter;
     }
 
     /** Tells each that the ring has changed, but for those that end meanwhile. */
-    public void ringChanged() {
-        List<Operation<?>> all = new ArrayList<>();
-        for (Operation<?> each = first; each != null; each = each.next) {
-            all.add(each);
+    public void onRingChanged() {
+        List<Operation<?>> snapshot = new ArrayList<>();
+        for (Operation<?> operation = first; operation != null; operation = operation.next) {
+            snapshot.add(operation);
         }
-        for (Operation<?> each : all) {
-            if (!each.hasEnded()) {
-                each.ringChanged();
+        for (Operation<?> operation : snapshot) {
+            if (!operation.hasEnded()) {
+                operation.onRingChanged();
             }
         }
     }

@@ -27,10 +27,10 @@ public final class BackgroundBudget {
     static final int BUSY_REQUESTS_PER_SECOND = 500;
 
     /** The cost of a write beside its bytes, in bytes that take as long to read. */
-    static final long WRITE_BYTES = 12L << 10;
+    static final long WRITE_OVERHEAD_BYTES = 12L << 10;
 
     /** The same for a record of a transferred page, whose neighbours share LMDB's pages. */
-    static final long TRANSFER_BYTES = 2L << 10;
+    static final long TRANSFER_OVERHEAD_BYTES = 2L << 10;
 
     /** Above this rate the budget of a shard never rises. */
     static final long CEILING_BYTES_PER_SECOND = 4L << 30;
@@ -41,12 +41,12 @@ public final class BackgroundBudget {
     static final long REPLICA_CEILING_BYTES_PER_SECOND = 128L << 20;
 
     /** How many times as fast as the clients' writes a backlog is worked off, at least. */
-    static final double LEAD = 1.25;
+    static final double CATCH_UP_FACTOR = 1.25;
 
     /** The rate at the start, and the least with a backlog, as a multiple of the floor. */
-    static final int USUAL_FLOORS = 4;
+    static final int BASE_RATE_MULTIPLIER = 4;
 
-    static final double GROWTH = 1.25;
+    static final double GROWTH_FACTOR = 1.25;
 
     /**
      * Writes that have to wait do so for this long, and then share messages, wake-ups and syncs.
@@ -66,15 +66,15 @@ public final class BackgroundBudget {
     private static final long BUSY_TRANSFER_PAGE_BYTES = 128L << 10;
 
     /** About what a record costs to read besides its values. */
-    private static final long ENTRY_BYTES = 128;
+    private static final long READ_OVERHEAD_BYTES = 128;
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
     private final Environment environment;
-    private final boolean isFixed;
-    private final long floor;
+    private final boolean hasFixedRate;
+    private final long floorBytesPerSecond;
     private final ClientLatency latency = new ClientLatency();
-    private boolean isBusy;
+    private boolean isShardBusy;
 
     // Counted since the last adjustment.
     private int requests;
@@ -88,49 +88,50 @@ public final class BackgroundBudget {
 
     private volatile double bytesPerSecond;
     private double tokens;
-    private long filledNanos;
-    private long judgedNanos;
+    private long lastRefillNanos;
+    private long lastAdjustmentNanos;
 
     /**
      * @param fixedBytesPerSecond the rate, or 0 for one that follows what clients feel
-     * @param shards of the node, which share its floor
+     * @param shardCount of the node, which share its floor
      */
-    public BackgroundBudget(Environment environment, long fixedBytesPerSecond, int shards) {
+    public BackgroundBudget(Environment environment, long fixedBytesPerSecond, int shardCount) {
         this.environment = environment;
-        this.isFixed = fixedBytesPerSecond > 0;
-        this.floor = NODE_FLOOR_BYTES_PER_SECOND / shards;
-        this.bytesPerSecond = isFixed ? fixedBytesPerSecond : USUAL_FLOORS * floor;
-        this.filledNanos = environment.nanos();
-        this.judgedNanos = filledNanos;
+        this.hasFixedRate = fixedBytesPerSecond > 0;
+        this.floorBytesPerSecond = NODE_FLOOR_BYTES_PER_SECOND / shardCount;
+        this.bytesPerSecond =
+                hasFixedRate ? fixedBytesPerSecond : BASE_RATE_MULTIPLIER * floorBytesPerSecond;
+        this.lastRefillNanos = environment.nanos();
+        this.lastAdjustmentNanos = lastRefillNanos;
     }
 
     /** A client's request has taken so long. */
-    public void requestTook(long nanos) {
+    public void recordClientLatency(long nanos) {
         latency.add(nanos);
         requests++;
-        judge();
+        adjustRateIfDue();
     }
 
     /** This shard stores a client's write of so many bytes. */
-    public void clientWrote(long bytes) {
-        clientWriteBytes += bytes + WRITE_BYTES;
+    public void recordClientWrite(long bytes) {
+        clientWriteBytes += bytes + WRITE_OVERHEAD_BYTES;
     }
 
     /** The same for a write that this shard coordinates. */
-    public void coordinatedWrite(long bytes) {
-        clientWrote(bytes);
-        coordinatedBytes += bytes + WRITE_BYTES;
+    public void recordCoordinatedWrite(long bytes) {
+        recordClientWrite(bytes);
+        coordinatedBytes += bytes + WRITE_OVERHEAD_BYTES;
     }
 
     /** This shard serves another node's read, or its request for a strong key. */
-    public void servedPeer() {
+    public void recordPeerRequest() {
         hasServedPeer = true;
     }
 
     /** The cost of sending or storing a page of records, which is part of a backlog. */
     public long transferCostBytes(int records, long bytes) {
         hasBacklog |= records > 0;
-        return isFixed ? bytes : bytes + records * TRANSFER_BYTES;
+        return hasFixedRate ? bytes : bytes + records * TRANSFER_OVERHEAD_BYTES;
     }
 
     /**
@@ -153,7 +154,7 @@ public final class BackgroundBudget {
     }
 
     private long chargeWrite(long bytes) {
-        long waitNanos = spend(isFixed ? bytes : bytes + WRITE_BYTES);
+        long waitNanos = spend(hasFixedRate ? bytes : bytes + WRITE_OVERHEAD_BYTES);
         return waitNanos == 0 ? 0 : Math.max(MIN_WAIT_NANOS, waitNanos);
     }
 
@@ -163,13 +164,13 @@ public final class BackgroundBudget {
      * @return how long to wait before anything else is done in the background, 0 for not at all
      */
     public long spend(long bytes) {
-        judge();
+        adjustRateIfDue();
         long now = environment.nanos();
         tokens =
                 Math.min(
-                        isFixed ? bytesPerSecond : bytesPerSecond * BURST_SECONDS,
-                        tokens + bytesPerSecond * (now - filledNanos) / SECOND_NANOS);
-        filledNanos = now;
+                        hasFixedRate ? bytesPerSecond : bytesPerSecond * BURST_SECONDS,
+                        tokens + bytesPerSecond * (now - lastRefillNanos) / SECOND_NANOS);
+        lastRefillNanos = now;
         tokens -= bytes;
         spentBytes += bytes;
         hasWaited |= tokens < 0;
@@ -182,41 +183,43 @@ public final class BackgroundBudget {
      *
      * @return as {@link #spend}, but no more than the longest wait
      */
-    public long spendWithin(long bytes, long longestWaitNanos) {
+    public long spendWithMaxWait(long bytes, long maxWaitNanos) {
         long waitNanos = spend(bytes);
-        double excess = (double) (waitNanos - longestWaitNanos) / SECOND_NANOS * bytesPerSecond;
+        double excess = (double) (waitNanos - maxWaitNanos) / SECOND_NANOS * bytesPerSecond;
         tokens += Math.clamp(excess, 0, (double) bytes);
-        return Math.min(waitNanos, longestWaitNanos);
+        return Math.min(waitNanos, maxWaitNanos);
     }
 
     /**
      * After how many bytes a page is to end, where many are read side by side: each waits for the
      * debts of all before it.
      */
-    public long pageBytes() {
+    public long maxScanPageBytes() {
         return Math.clamp((long) bytesPerSecond / PAGES_PER_SECOND, 1, MAX_PAGE_BYTES);
     }
 
     /** The size limit of a page of records for a new or empty replica. */
-    public long transferPageBytes() {
+    public long maxTransferPageBytes() {
         long affordable = (long) bytesPerSecond / TRANSFER_PAGES_PER_SECOND;
         // Small pages could keep a slow link below the rate that the operator has set.
-        return isBusy && !isFixed ? Math.min(affordable, BUSY_TRANSFER_PAGE_BYTES) : affordable;
+        return isShardBusy && !hasFixedRate
+                ? Math.min(affordable, BUSY_TRANSFER_PAGE_BYTES)
+                : affordable;
     }
 
     /** What it costs to read a page of records. */
-    public static long costBytes(Page<Scan.Entry, Key> page) {
+    public static long readCostBytes(Page<Scan.Entry, Key> page) {
         long bytes = 0;
         for (Scan.Entry entry : page.entries()) {
-            bytes += ENTRY_BYTES + entry.held().siblings().sizeBytes();
+            bytes += READ_OVERHEAD_BYTES + entry.lookup().siblings().sizeBytes();
         }
         return bytes;
     }
 
     /** Whether clients have lately left the shard no CPU time to spare. */
-    public boolean isBusy() {
-        judge();
-        return isBusy;
+    public boolean isShardBusy() {
+        adjustRateIfDue();
+        return isShardBusy;
     }
 
     /** The rate; from any thread. */
@@ -224,16 +227,16 @@ public final class BackgroundBudget {
         return (long) bytesPerSecond;
     }
 
-    private void judge() {
+    private void adjustRateIfDue() {
         long now = environment.nanos();
-        long judged = now - judgedNanos;
-        if (judged < SECOND_NANOS) {
+        long elapsedNanos = now - lastAdjustmentNanos;
+        if (elapsedNanos < SECOND_NANOS) {
             return;
         }
-        judgedNanos = now;
-        double seconds = (double) judged / SECOND_NANOS;
-        isBusy = requests / seconds >= BUSY_REQUESTS_PER_SECOND;
-        if (!isFixed) {
+        lastAdjustmentNanos = now;
+        double seconds = (double) elapsedNanos / SECOND_NANOS;
+        isShardBusy = requests / seconds >= BUSY_REQUESTS_PER_SECOND;
+        if (!hasFixedRate) {
             bytesPerSecond = Math.min(CEILING_BYTES_PER_SECOND, nextRate(seconds));
         }
         requests = 0;
@@ -250,18 +253,24 @@ public final class BackgroundBudget {
         if (requests == 0 && clientWriteBytes == 0 && !hasServedPeer) {
             return CEILING_BYTES_PER_SECOND;
         }
-        double usual = USUAL_FLOORS * floor;
-        double spent = spentBytes / seconds;
+        double baseRate = BASE_RATE_MULTIPLIER * floorBytesPerSecond;
+        double spentRate = spentBytes / seconds;
         // A rate that was not used up has not been tested against latency.
-        double tested = hasWaited ? bytesPerSecond : Math.min(bytesPerSecond, spent);
+        double usedRate = hasWaited ? bytesPerSecond : Math.min(bytesPerSecond, spentRate);
         boolean isCatchingUp = hasBacklog || hasSentHints;
-        double wanted =
-                latency.hasRisen(spent <= usual, isCatchingUp)
-                        ? tested / 2
-                        : Math.max(usual, tested * GROWTH);
-        long bytesToOutrun = hasBacklog ? clientWriteBytes : coordinatedBytes;
-        double least = isCatchingUp ? Math.max(usual, LEAD * bytesToOutrun / seconds) : floor;
+        double targetRate =
+                latency.hasRisen(spentRate <= baseRate, isCatchingUp)
+                        ? usedRate / 2
+                        : Math.max(baseRate, usedRate * GROWTH_FACTOR);
+        long competingWriteBytes = hasBacklog ? clientWriteBytes : coordinatedBytes;
+        double minRate =
+                isCatchingUp
+                        ? Math.max(baseRate, CATCH_UP_FACTOR * competingWriteBytes / seconds)
+                        : floorBytesPerSecond;
         return Math.max(
-                least, requests == 0 ? Math.min(wanted, REPLICA_CEILING_BYTES_PER_SECOND) : wanted);
+                minRate,
+                requests == 0
+                        ? Math.min(targetRate, REPLICA_CEILING_BYTES_PER_SECOND)
+                        : targetRate);
     }
 }

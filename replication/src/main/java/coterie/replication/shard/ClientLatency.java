@@ -11,30 +11,30 @@ final class ClientLatency {
     /** Fewer requests say little about a 99th percentile. */
     private static final int MIN_REQUESTS = 50;
 
-    private static final double TOLERATED_FACTOR = 1.5;
-    private static final long TOLERATED_NANOS = 1_000_000;
+    private static final double TOLERATED_LATENCY_RATIO = 1.5;
+    private static final long TOLERATED_EXTRA_NANOS = 1_000_000;
 
     /** The weight of a quiet period in the baseline. */
     private static final double SMOOTHING = 0.2;
 
     /** Limits how far one stall raises the baseline. */
-    private static final double MAX_RISE = 1.1;
+    private static final double MAX_BASELINE_GROWTH = 1.1;
 
     /** With a backlog, even a quiet period may show the queues that repair has caused. */
-    private static final double MAX_RISE_WITH_BACKLOG = 1.01;
+    private static final double MAX_BASELINE_GROWTH_WITH_BACKLOG = 1.01;
 
     private static final int BUCKETS = 256;
 
     /** Buckets for each doubling of the time. */
-    private static final int RESOLUTION = 4;
+    private static final int BUCKETS_PER_DOUBLING = 4;
 
-    private final int[] requests = new int[BUCKETS];
+    private final int[] histogram = new int[BUCKETS];
     private int count;
     private final Percentile median = new Percentile(50);
     private final Percentile tail = new Percentile(99);
 
     void add(long nanos) {
-        requests[bucketOf(nanos)]++;
+        histogram[bucketOf(nanos)]++;
         count++;
     }
 
@@ -42,17 +42,19 @@ final class ClientLatency {
      * Whether the requests since the last verdict were too slow. If there are too few, they count
      * towards the next verdict.
      *
-     * @param isQuiet whether there was hardly any background work, so that they show the baseline
+     * @param isBackgroundQuiet whether there was hardly any background work, so that they show the
+     *     baseline
      * @param hasBacklog whether records were waiting to be repaired
      */
-    boolean hasRisen(boolean isQuiet, boolean hasBacklog) {
+    boolean hasRisen(boolean isBackgroundQuiet, boolean hasBacklog) {
         if (count < MIN_REQUESTS) {
             return false;
         }
-        double maxRise = hasBacklog ? MAX_RISE_WITH_BACKLOG : MAX_RISE;
-        boolean hasMedianRisen = median.hasRisen(isQuiet, maxRise);
-        boolean hasTailRisen = tail.hasRisen(isQuiet, maxRise);
-        Arrays.fill(requests, 0);
+        double maxBaselineGrowth =
+                hasBacklog ? MAX_BASELINE_GROWTH_WITH_BACKLOG : MAX_BASELINE_GROWTH;
+        boolean hasMedianRisen = median.hasRisen(isBackgroundQuiet, maxBaselineGrowth);
+        boolean hasTailRisen = tail.hasRisen(isBackgroundQuiet, maxBaselineGrowth);
+        Arrays.fill(histogram, 0);
         count = 0;
         return hasMedianRisen || hasTailRisen;
     }
@@ -65,27 +67,28 @@ final class ClientLatency {
             this.percent = percent;
         }
 
-        boolean hasRisen(boolean isQuiet, double maxRise) {
-            double nanos = nanosAt(percent);
+        boolean hasRisen(boolean isBackgroundQuiet, double maxBaselineGrowth) {
+            double nanos = percentileNanos(percent);
             if (Double.isNaN(baselineNanos)) {
                 baselineNanos = nanos;
-                return !isQuiet;
+                return !isBackgroundQuiet;
             }
-            boolean hasRisen = nanos > baselineNanos * TOLERATED_FACTOR + TOLERATED_NANOS;
-            if (isQuiet || nanos < baselineNanos) {
+            boolean hasRisen =
+                    nanos > baselineNanos * TOLERATED_LATENCY_RATIO + TOLERATED_EXTRA_NANOS;
+            if (isBackgroundQuiet || nanos < baselineNanos) {
                 double smoothed = baselineNanos + SMOOTHING * (nanos - baselineNanos);
-                baselineNanos = Math.min(smoothed, baselineNanos * maxRise);
+                baselineNanos = Math.min(smoothed, baselineNanos * maxBaselineGrowth);
             }
             return hasRisen;
         }
     }
 
-    private double nanosAt(int percent) {
-        long above = count * (100L - percent) / 100;
+    private double percentileNanos(int percent) {
+        long remainingSamples = count * (100L - percent) / 100;
         for (int bucket = BUCKETS - 1; bucket > 0; bucket--) {
-            above -= requests[bucket];
-            if (above < 0) {
-                return Math.pow(2, (double) bucket / RESOLUTION);
+            remainingSamples -= histogram[bucket];
+            if (remainingSamples < 0) {
+                return Math.pow(2, (double) bucket / BUCKETS_PER_DOUBLING);
             }
         }
         return 1;
@@ -94,7 +97,7 @@ final class ClientLatency {
     private static int bucketOf(long nanos) {
         long time = Math.max(1, nanos);
         int exponent = Long.SIZE - 1 - Long.numberOfLeadingZeros(time);
-        int fraction = (int) (((time - (1L << exponent)) * RESOLUTION) >>> exponent);
-        return Math.min(BUCKETS - 1, exponent * RESOLUTION + fraction);
+        int fraction = (int) (((time - (1L << exponent)) * BUCKETS_PER_DOUBLING) >>> exponent);
+        return Math.min(BUCKETS - 1, exponent * BUCKETS_PER_DOUBLING + fraction);
     }
 }

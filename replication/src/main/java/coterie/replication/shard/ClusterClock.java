@@ -16,7 +16,7 @@ public final class ClusterClock {
 
     /**
      * A step up to this size is followed at once. It is well below {@link
-     * ExpiryLoop#MARGIN_MILLIS}.
+     * ExpiryLoop#DELETION_DELAY_MILLIS}.
      */
     public static final long SMALL_STEP_MILLIS = 5_000;
 
@@ -25,15 +25,15 @@ public final class ClusterClock {
     private final Environment environment;
 
     /** The time that continues from before any recent step. */
-    private volatile @Nullable Reading steady;
+    private volatile @Nullable Reading steadyTime;
 
     /** The time that most wall clocks show. */
-    private volatile @Nullable Reading majority;
+    private volatile @Nullable Reading majorityTime;
 
     /** This node's wall clock when it was last known to have no unexplained step. */
-    private volatile Reading own;
+    private volatile Reading lastTrustedWallClock;
 
-    private volatile boolean isWanted;
+    private volatile boolean isGrantNeeded;
 
     /** What a clock showed at a moment of this node's monotonic clock. */
     public record Reading(long millis, long atNanos) {
@@ -51,7 +51,7 @@ public final class ClusterClock {
 
     public ClusterClock(Environment environment) {
         this.environment = environment;
-        this.own = wallClock();
+        this.lastTrustedWallClock = wallClock();
     }
 
     private Reading wallClock() {
@@ -63,33 +63,34 @@ public final class ClusterClock {
      * started.
      */
     public long millis() {
-        return combined(Math::min);
+        return selectGrantedMillis(Math::min);
     }
 
     /** The latest that the time may turn out to be, or {@link Value#NO_TIME}. */
-    public long latestMillis() {
-        return combined(Math::max);
+    public long upperBoundMillis() {
+        return selectGrantedMillis(Math::max);
     }
 
-    private long combined(LongBinaryOperator choice) {
-        Reading first = steady;
-        Reading second = majority;
-        if (first == null) {
+    private long selectGrantedMillis(LongBinaryOperator choice) {
+        Reading steadyReading = steadyTime;
+        Reading majorityReading = majorityTime;
+        if (steadyReading == null) {
             return Value.NO_TIME;
         }
         long nowNanos = environment.nanos();
         return choice.applyAsLong(
-                first.millisAt(nowNanos), (second == null ? first : second).millisAt(nowNanos));
+                steadyReading.millisAt(nowNanos),
+                (majorityReading == null ? steadyReading : majorityReading).millisAt(nowNanos));
     }
 
     /**
      * {@link #millis} for a caller that cannot proceed without it. It is also {@link Value#NO_TIME}
      * during an unexplained step. A missing time is requested soon.
      */
-    public long requireMillis() {
+    public long trustedMillisOrRequestGrant() {
         long millis = hasUnexplainedStep() ? Value.NO_TIME : millis();
         if (millis == Value.NO_TIME) {
-            isWanted = true;
+            isGrantNeeded = true;
         }
         return millis;
     }
@@ -98,17 +99,19 @@ public final class ClusterClock {
      * The time from which a time to live counts, or {@link Value#NO_TIME} if no expiry may be
      * written now.
      */
-    public long writeMillis() {
-        return requireMillis() == Value.NO_TIME ? Value.NO_TIME : latestMillis();
+    public long ttlStartMillis() {
+        return trustedMillisOrRequestGrant() == Value.NO_TIME ? Value.NO_TIME : upperBoundMillis();
     }
 
     /** How far most wall clocks have stepped away from the steady time, or 0. */
     public long stepMillis() {
-        Reading first = steady;
-        Reading second = majority;
-        return first == null || second == null || first.isNear(second)
+        Reading steadyReading = steadyTime;
+        Reading majorityReading = majorityTime;
+        return steadyReading == null
+                        || majorityReading == null
+                        || steadyReading.isNear(majorityReading)
                 ? 0
-                : second.millisAt(first.atNanos()) - first.millis();
+                : majorityReading.millisAt(steadyReading.atNanos()) - steadyReading.millis();
     }
 
     /**
@@ -122,63 +125,63 @@ public final class ClusterClock {
      * How far a step that cluster time may yet follow has put this node's wall clock ahead, or 0.
      */
     long steppedAheadMillis() {
-        return steady != null && (stepMillis() > 0 || hasUnexplainedStep())
+        return steadyTime != null && (stepMillis() > 0 || hasUnexplainedStep())
                 ? Math.max(0, environment.wallMillis() - millis())
                 : 0;
     }
 
     private boolean isUnexplained(Reading wall) {
-        return !wall.isNear(own) && !wall.isNear(majority);
+        return !wall.isNear(lastTrustedWallClock) && !wall.isNear(majorityTime);
     }
 
     /** Follows the wall clock, unless it has an unexplained step. */
-    public void followWallClock() {
+    public void updateTrustedWallClock() {
         Reading wall = wallClock();
         if (!isUnexplained(wall)) {
-            own = wall;
+            lastTrustedWallClock = wall;
         }
     }
 
     /** The step of this node's wall clock to this reading has turned out to be its own. */
-    public void dismissStep(Reading wall) {
-        own = wall;
+    public void acceptLocalStep(Reading wall) {
+        lastTrustedWallClock = wall;
     }
 
     /** The time that continues from before any recent step, or null. */
-    public @Nullable Reading steady() {
-        return steady;
+    public @Nullable Reading steadyTime() {
+        return steadyTime;
     }
 
     /** Whether a caller has lacked the time since the leader's last response. */
-    public boolean isWanted() {
-        return isWanted;
+    public boolean isGrantNeeded() {
+        return isGrantNeeded;
     }
 
     /** The leader has responded. Either time may be {@link Value#NO_TIME}. */
-    public void granted(long steadyMillis, long majorityMillis) {
+    public void onTimeGranted(long steadyMillis, long majorityMillis) {
         // A new leader may not have heard enough clocks yet, so a known step stays in force.
         long current =
                 majorityMillis == Value.NO_TIME && stepMillis() == 0
                         ? steadyMillis
                         : majorityMillis;
         if (current != Value.NO_TIME) {
-            majority = new Reading(current, environment.nanos());
+            majorityTime = new Reading(current, environment.nanos());
         }
         if (steadyMillis != Value.NO_TIME) {
-            steady = new Reading(steadyMillis, environment.nanos());
+            steadyTime = new Reading(steadyMillis, environment.nanos());
         }
-        isWanted = false;
+        isGrantNeeded = false;
     }
 
     /** The seconds since a time was last granted, or NaN if none was. */
-    public double ageSeconds() {
-        Reading reading = steady;
+    public double secondsSinceLastGrant() {
+        Reading reading = steadyTime;
         return reading == null ? Double.NaN : (environment.nanos() - reading.atNanos()) / 1e9;
     }
 
     /** This node's wall clock minus the steady time in seconds, or NaN. */
     public double offsetSeconds() {
-        Reading reading = steady;
+        Reading reading = steadyTime;
         return reading == null
                 ? Double.NaN
                 : (environment.wallMillis() - reading.millisAt(environment.nanos())) / 1e3;

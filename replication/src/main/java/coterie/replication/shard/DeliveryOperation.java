@@ -6,7 +6,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Change;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import java.util.function.Consumer;
@@ -21,60 +21,60 @@ import java.util.function.Consumer;
 public abstract class DeliveryOperation<T> extends Operation<T> {
 
     /** The most records in progress. */
-    public static final int WINDOW = 128;
+    public static final int MAX_IN_FLIGHT = 128;
 
     private static final UpdateOutcome OVERLOADED =
             new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED);
 
-    private final SendWindow inProgress = new SendWindow(WINDOW);
-    private boolean isPausing;
-    private int changedHere;
+    private final SendWindow window = new SendWindow(MAX_IN_FLIGHT);
+    private boolean isPaused;
+    private int locallyChangedRecords;
 
     protected DeliveryOperation(ShardContext shard, long timeoutNanos, Consumer<T> listener) {
         super(shard, timeoutNanos, listener);
     }
 
     /**
-     * Brings what there is, as long as it {@link #hasRoom}. Called whenever something has ended, or
-     * a pause has.
+     * Brings what there is, as long as it {@link #canSendMore}. Called whenever something has
+     * ended, or a pause has.
      */
-    protected abstract void proceed();
+    protected abstract void sendMoreOrFinish();
 
     /** How many records told this node something new. */
-    public final int changedHere() {
-        return changedHere;
+    public final int locallyChangedRecords() {
+        return locallyChangedRecords;
     }
 
     /** Whether another record may be brought now. */
-    protected final boolean hasRoom() {
-        return !hasEnded() && !isPausing && !isFull();
+    protected final boolean canSendMore() {
+        return !hasEnded() && !isPaused && !isSendWindowFull();
     }
 
     /** Whether as much is in progress as may be. */
-    protected final boolean isFull() {
-        return inProgress.isFull();
+    protected final boolean isSendWindowFull() {
+        return window.isFull();
     }
 
     /** Whether nothing is in progress, and no pause either. */
     protected final boolean isIdle() {
-        return !isPausing && inProgress.isEmpty();
+        return !isPaused && window.isEmpty();
     }
 
     /**
      * Counts something as in progress until what is returned hears of its end.
      *
      * @param bytes of the record that it moves, if any
-     * @param ended is told whether it went well, unless the operation has ended before
+     * @param onResult is told whether it went well, unless the operation has ended before
      */
-    protected final Consumer<Boolean> begin(long bytes, Consumer<Boolean> ended) {
-        inProgress.add(bytes);
-        return well -> {
+    protected final Consumer<Boolean> trackInFlight(long bytes, Consumer<Boolean> onResult) {
+        window.acquire(bytes);
+        return succeeded -> {
             if (!hasEnded()) {
-                inProgress.remove(bytes);
-                ended.accept(well);
+                window.release(bytes);
+                onResult.accept(succeeded);
             }
             if (!hasEnded()) {
-                proceed();
+                sendMoreOrFinish();
             }
         };
     }
@@ -82,48 +82,51 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
     /**
      * Brings a record to a node.
      *
-     * @param ended is told whether the node holds it durably
+     * @param onResult is told whether the node holds it durably
      */
-    protected final void bring(NodeId to, Key key, SharedRecord record, Consumer<Boolean> ended) {
-        Consumer<Boolean> told = begin(record.siblings().sizeBytes(), ended);
+    protected final void deliverRecord(
+            NodeId to, Key key, ReplicatedRecord record, Consumer<Boolean> onResult) {
+        Consumer<Boolean> completion = trackInFlight(record.siblings().sizeBytes(), onResult);
         if (to.equals(shard().self())) {
-            merge(key, record, told);
+            mergeLocally(key, record, completion);
         } else {
-            Consumer<PeerReply.Delivered> delivered =
+            Consumer<PeerReply.HintDelivered> onDelivered =
                     reply -> {
                         pause(reply.pauseMillis() * 1_000_000L);
-                        told.accept(true);
+                        completion.accept(true);
                     };
             call(
                     to,
                     id ->
-                            new WriteRequest.Deliver(
+                            new WriteRequest.DeliverHint(
                                     id, shard().epoch(), key, record, remainingMillis()),
-                    delivered,
-                    _ -> told.accept(false));
+                    onDelivered,
+                    _ -> completion.accept(false));
         }
     }
 
-    private void merge(Key key, SharedRecord record, Consumer<Boolean> told) {
+    private void mergeLocally(Key key, ReplicatedRecord record, Consumer<Boolean> completion) {
         shard().engine()
                 .update(
                         key,
                         new Merge(record, false),
                         new UpdateListener() {
                             @Override
-                            public boolean isStillWanted() {
+                            public boolean isCallerWaiting() {
                                 return !hasEnded();
                             }
 
                             @Override
-                            public void completed(UpdateOutcome outcome) {
+                            public void onCompleted(UpdateOutcome outcome) {
                                 if (outcome.equals(OVERLOADED)) {
-                                    after(OVERLOAD_PAUSE_NANOS, () -> merge(key, record, told));
+                                    schedule(
+                                            OVERLOAD_PAUSE_NANOS,
+                                            () -> mergeLocally(key, record, completion));
                                 } else {
                                     if (outcome instanceof UpdateOutcome.Durable(Change.Store _)) {
-                                        changedHere++;
+                                        locallyChangedRecords++;
                                     }
-                                    told.accept(outcome instanceof UpdateOutcome.Durable);
+                                    completion.accept(outcome instanceof UpdateOutcome.Durable);
                                 }
                             }
                         });
@@ -131,13 +134,13 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
 
     /** Brings nothing more for so long. */
     protected void pause(long nanos) {
-        if (nanos > 0 && !isPausing) {
-            isPausing = true;
-            after(
+        if (nanos > 0 && !isPaused) {
+            isPaused = true;
+            schedule(
                     nanos,
                     () -> {
-                        isPausing = false;
-                        proceed();
+                        isPaused = false;
+                        sendMoreOrFinish();
                     });
         }
     }

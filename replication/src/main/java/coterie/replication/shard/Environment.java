@@ -39,16 +39,17 @@ public interface Environment {
     }
 
     /** Runs the task once after the delay, unless it is cancelled before. */
-    Timer after(long delayNanos, Runnable task);
+    Timer schedule(long delayNanos, Runnable task);
 
     /**
      * Runs the task once, when the clock next shows a multiple of the period. Tasks that recur so
      * share their wake-ups, which cost an idle node more than the tasks do.
      */
-    default Timer onBeat(long periodNanos, Runnable task) {
+    default Timer scheduleAligned(long periodNanos, Runnable task) {
         long delayNanos = periodNanos - Math.floorMod(nanos(), periodNanos);
         // A timer that fired a little early would otherwise run its task twice for one beat.
-        return after(delayNanos < periodNanos / 10 ? delayNanos + periodNanos : delayNanos, task);
+        return schedule(
+                delayNanos < periodNanos / 10 ? delayNanos + periodNanos : delayNanos, task);
     }
 
     /** A scheduled task. */

@@ -4,5 +4,5 @@ package coterie.replication.shard;
 @FunctionalInterface
 public interface EventListener {
 
-    void happened(Event event);
+    void recordEvent(Event event);
 }

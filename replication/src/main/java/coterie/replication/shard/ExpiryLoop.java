@@ -4,8 +4,8 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
+import coterie.storage.ExpireValues;
 import coterie.storage.ExpiryScan;
-import coterie.storage.FreeExpired;
 import coterie.storage.Page;
 import coterie.storage.Slot;
 import coterie.storage.UpdateListener;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Walks the due rows of a shard's expiry index each second, within the background budget. */
 public final class ExpiryLoop {
     /** A value is freed this long after its expiry, when every node already hides it. */
-    public static final long MARGIN_MILLIS = 10_000;
+    public static final long DELETION_DELAY_MILLIS = 10_000;
 
     static final int PAGE_ROWS = 128;
     private static final long INTERVAL_NANOS = 1_000_000_000L;
@@ -28,12 +28,12 @@ public final class ExpiryLoop {
      * The cost of a row; a page also costs one write. If each row did, a busy node would free
      * values more slowly than clients write them.
      */
-    private static final long RECORD_BYTES = 64;
+    private static final long RECORD_COST_BYTES = 64;
 
-    private static final long CELL_BYTES = 1_024;
+    private static final long REGISTER_COST_BYTES = 1_024;
 
     private final ShardContext shard;
-    private final boolean ofCells;
+    private final boolean isForStrongKeys;
     private final Handler handler;
     private boolean isStarted;
     private volatile long overdueMillis;
@@ -41,42 +41,42 @@ public final class ExpiryLoop {
     /** Frees the values of one page. */
     @FunctionalInterface
     public interface Handler {
-        /** Runs {@code done} whether or not it succeeds. Rows that remain are retried. */
-        void free(List<ExpiryScan.Entry> rows, long untilMillis, Runnable done);
+        /** Runs {@code onDone} whether or not it succeeds. Rows that remain are retried. */
+        void free(List<ExpiryScan.Entry> rows, long untilMillis, Runnable onDone);
     }
 
-    public ExpiryLoop(ShardContext shard, boolean ofCells, Handler handler) {
+    public ExpiryLoop(ShardContext shard, boolean isForStrongKeys, Handler handler) {
         this.shard = shard;
-        this.ofCells = ofCells;
+        this.isForStrongKeys = isForStrongKeys;
         this.handler = handler;
     }
 
     /** The loop for ordinary keys, which frees each page in one commit. */
-    public static ExpiryLoop ofRecords(ShardContext shard) {
+    public static ExpiryLoop forOrdinaryKeys(ShardContext shard) {
         return new ExpiryLoop(
-                shard, false, (rows, until, done) -> freeRecords(shard, rows, until, done));
+                shard, false, (rows, until, onDone) -> freeRecords(shard, rows, until, onDone));
     }
 
     private static void freeRecords(
-            ShardContext shard, List<ExpiryScan.Entry> rows, long untilMillis, Runnable done) {
+            ShardContext shard, List<ExpiryScan.Entry> rows, long untilMillis, Runnable onDone) {
         // A key may also have stale rows, and a commit changes each key once.
         SortedMap<Key, CommitStep> steps = new TreeMap<>();
         int[] completed = {0};
         UpdateListener listener =
                 outcome -> {
                     if (outcome instanceof UpdateOutcome.Durable(Change.Store _)) {
-                        shard.happened(Event.RECORD_EXPIRED);
+                        shard.recordEvent(Event.RECORD_EXPIRED);
                     }
                     if (++completed[0] == steps.size()) {
-                        done.run();
+                        onDone.run();
                     }
                 };
         for (ExpiryScan.Entry row : rows) {
             steps.putIfAbsent(
                     row.key(),
                     new CommitStep(
-                            new Slot.Own(row.key()),
-                            new FreeExpired(row.expiresAtMillis(), untilMillis),
+                            new Slot.LocalReplica(row.key()),
+                            new ExpireValues(row.expiresAtMillis(), untilMillis),
                             listener));
         }
         shard.engine().update(List.copyOf(steps.values()));
@@ -84,9 +84,9 @@ public final class ExpiryLoop {
 
     /** Starts the loop, unless it is running or no value can have an expiry yet. */
     public void startIfSupported() {
-        if (!isStarted && shard.rings().agreed().supports(ClusterVersion.V0_3)) {
+        if (!isStarted && shard.rings().metadata().supports(ClusterVersion.V0_3)) {
             isStarted = true;
-            awaitPass();
+            schedulePass();
         }
     }
 
@@ -95,30 +95,32 @@ public final class ExpiryLoop {
         return overdueMillis;
     }
 
-    private void awaitPass() {
-        shard.environment().onBeat(INTERVAL_NANOS, this::pass);
+    private void schedulePass() {
+        shard.environment().scheduleAligned(INTERVAL_NANOS, this::runPass);
     }
 
-    private void pass() {
+    private void runPass() {
         long nowMillis =
-                shard.engine().hasExpiries() ? shard.clusterClock().requireMillis() : Value.NO_TIME;
+                shard.engine().mayHaveExpiringValues()
+                        ? shard.clusterClock().trustedMillisOrRequestGrant()
+                        : Value.NO_TIME;
         if (nowMillis == Value.NO_TIME) {
-            awaitPass();
+            schedulePass();
         } else {
-            scan(nowMillis - MARGIN_MILLIS, null);
+            scan(nowMillis - DELETION_DELAY_MILLIS, null);
         }
     }
 
     private void scan(long untilMillis, ExpiryScan.@Nullable Entry after) {
         shard.engine()
                 .scan(
-                        new ExpiryScan(ofCells, untilMillis, after, PAGE_ROWS),
+                        new ExpiryScan(isForStrongKeys, untilMillis, after, PAGE_ROWS),
                         page -> {
                             if (page == null) {
-                                awaitPass();
+                                schedulePass();
                             } else if (page.entries().isEmpty()) {
                                 overdueMillis = 0;
-                                awaitPass();
+                                schedulePass();
                             } else {
                                 free(page, untilMillis);
                             }
@@ -131,7 +133,7 @@ public final class ExpiryLoop {
                 Math.max(
                         0,
                         shard.clusterClock().millis()
-                                - MARGIN_MILLIS
+                                - DELETION_DELAY_MILLIS
                                 - rows.getFirst().expiresAtMillis());
         ExpiryScan.Entry resume = page.resumeAfter();
         handler.free(
@@ -141,12 +143,15 @@ public final class ExpiryLoop {
                     long pauseNanos =
                             shard.budget()
                                     .spendOnWrite(
-                                            rows.size() * (ofCells ? CELL_BYTES : RECORD_BYTES));
+                                            rows.size()
+                                                    * (isForStrongKeys
+                                                            ? REGISTER_COST_BYTES
+                                                            : RECORD_COST_BYTES));
                     shard.environment()
-                            .after(
+                            .schedule(
                                     pauseNanos,
                                     resume == null
-                                            ? this::awaitPass
+                                            ? this::schedulePass
                                             : () -> scan(untilMillis, resume));
                 });
     }

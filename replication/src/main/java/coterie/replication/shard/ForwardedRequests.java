@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 public final class ForwardedRequests {
 
     /** How long a forwarded write is remembered. */
-    static final long REMEMBERED_NANOS = 60_000_000_000L;
+    static final long RETENTION_NANOS = 60_000_000_000L;
 
     /** The most that are remembered. */
-    static final int MAX_REMEMBERED = 65_536;
+    static final int MAX_ENTRIES = 65_536;
 
     private final Environment environment;
     private final EventListener events;
@@ -23,7 +23,7 @@ public final class ForwardedRequests {
     private final RecentReplies recent = new RecentReplies();
 
     public ForwardedRequests(ShardContext shard) {
-        this(shard.environment(), shard::happened, shard.scaledSize(MAX_REMEMBERED));
+        this(shard.environment(), shard::recordEvent, shard.scaleToShardMemory(MAX_ENTRIES));
     }
 
     ForwardedRequests(Environment environment, EventListener events, int capacity) {
@@ -37,40 +37,43 @@ public final class ForwardedRequests {
      * A rejection is such an answer: whoever heard it has gone elsewhere, and a duplicate that were
      * served then would make a second sibling.
      */
-    public void once(
-            NodeId from, long id, Consumer<Consumer<PeerReply>> write, Consumer<PeerReply> answer) {
+    public void executeOnce(
+            NodeId from,
+            long id,
+            Consumer<Consumer<PeerReply>> write,
+            Consumer<PeerReply> onReply) {
         long now = environment.nanos();
-        forgetOld(now);
-        long seen = recent.find(from, id);
-        if (seen == RecentReplies.NONE) {
-            long added = recent.add(from, id, now);
+        evictOldEntries(now);
+        long existingEntry = recent.find(from, id);
+        if (existingEntry == RecentReplies.NOT_FOUND) {
+            long newEntry = recent.add(from, id, now);
             write.accept(reply -> {
-                recent.answered(added, reply);
-                answer.accept(reply);
+                recent.storeReply(newEntry, reply);
+                onReply.accept(reply);
             });
             return;
         }
-        PeerReply first = recent.reply(seen);
-        if (first == null) {
-            events.happened(Event.FORWARD_JOINED);
+        PeerReply cachedReply = recent.reply(existingEntry);
+        if (cachedReply == null) {
+            events.recordEvent(Event.FORWARD_DUPLICATE_IN_FLIGHT);
         } else {
-            events.happened(Event.FORWARD_ANSWERED_AGAIN);
-            answer.accept(first);
+            events.recordEvent(Event.FORWARD_REPLY_REPEATED);
+            onReply.accept(cachedReply);
         }
     }
 
     /** Whether the write has been seen, and is remembered. */
-    public boolean remembers(NodeId from, long id) {
-        return recent.find(from, id) != RecentReplies.NONE;
+    public boolean contains(NodeId from, long id) {
+        return recent.find(from, id) != RecentReplies.NOT_FOUND;
     }
 
-    private void forgetOld(long now) {
-        while (recent.size() > 0 && now - recent.oldestNanos() >= REMEMBERED_NANOS) {
-            recent.forgetOldest();
+    private void evictOldEntries(long now) {
+        while (recent.size() > 0 && now - recent.oldestArrivalNanos() >= RETENTION_NANOS) {
+            recent.evictOldest();
         }
         if (recent.size() == capacity) {
-            events.happened(Event.FORWARD_FORGOTTEN);
-            recent.forgetOldest();
+            events.recordEvent(Event.FORWARD_REPLY_EVICTED);
+            recent.evictOldest();
         }
     }
 }

@@ -45,8 +45,8 @@ public final class JobQueue<J, R> {
     }
 
     public void addAfter(long delayNanos, J job) {
-        Consumer<J> add = untilCleared(this::add);
-        environment.after(delayNanos, () -> add.accept(job));
+        Consumer<J> add = ignoreAfterClear(this::add);
+        environment.schedule(delayNanos, () -> add.accept(job));
     }
 
     /** Drops the waiting and delayed jobs, and ignores the results of the running ones. */
@@ -61,7 +61,7 @@ public final class JobQueue<J, R> {
     }
 
     /** The same listener, which is no longer called after the next {@link #clear}. */
-    public <T> Consumer<T> untilCleared(Consumer<T> listener) {
+    public <T> Consumer<T> ignoreAfterClear(Consumer<T> listener) {
         int current = generation;
         return value -> {
             if (current == generation) {
@@ -80,7 +80,7 @@ public final class JobQueue<J, R> {
             running.add(job);
             runner.accept(
                     job,
-                    untilCleared(result -> {
+                    ignoreAfterClear(result -> {
                         running.remove(job);
                         onResult.accept(job, result);
                         startJobs();

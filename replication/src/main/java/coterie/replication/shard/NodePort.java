@@ -11,7 +11,7 @@ public interface NodePort {
 
     NodeId self();
 
-    RecordMemoryUsage heldRecords(int shard);
+    RecordMemoryUsage recordMemory(int shard);
 
     ClusterClock clock();
 
@@ -22,10 +22,10 @@ public interface NodePort {
     boolean mayServeStrict(long nowNanos);
 
     /** Whether the node knows by now if its directory was rolled back. */
-    boolean knowsItsAge();
+    boolean isRollbackCheckDone();
 
     /** Whether it has that knowledge from another member, and not from waiting in vain. */
-    boolean isVouchedFor();
+    boolean isRollbackCheckConfirmed();
 
     /**
      * Asks the member for what is agreed on: it is said to go by a newer ring. Any number of calls
@@ -34,14 +34,14 @@ public interface NodePort {
     void fetchRing(NodeId from);
 
     /** Null if the node's data directory is never restored. */
-    @Nullable Witnesses witnesses();
+    @Nullable RollbackWitnesses rollbackWitnesses();
 
     /** Has all shards know the age of the node's oldest hint. */
-    void tellOwnOldestHint();
+    void publishOldestHintAge();
 
     /** Has the node look for the id of its disk again, since a partition has lost it. */
-    void findDiskAgain();
+    void reloadDiskId();
 
     /** Brings a transaction's step to the shard of its key, where the listener is called. */
-    void step(StrongRequest request, Consumer<StrongOutcome> listener);
+    void executeTransactionStep(StrongRequest request, Consumer<StrongOutcome> listener);
 }

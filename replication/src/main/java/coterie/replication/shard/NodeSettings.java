@@ -5,10 +5,12 @@ import coterie.storage.SiblingLimits;
 /**
  * The configuration of a node's replication layer.
  *
- * @param siblings the limits on one key's siblings
+ * @param siblingLimits the limits on one key's siblings
  * @param probeIntervalNanos the time between two gossip probes
- * @param requestsInFlight the maximum number of client requests in flight per shard; more are shed
- * @param heldBytes the maximum bytes of records that the requests of all shards hold; more are shed
+ * @param maxRequestsInFlight the maximum number of client requests in flight per shard; more are
+ *     shed
+ * @param maxRecordMemoryBytes the maximum bytes of records that the requests of all shards hold;
+ *     more are shed
  * @param hints the settings of hinted handoff
  * @param repair the settings of anti-entropy repair
  * @param backgroundBytesPerSecond each shard's budget for background work, or 0 to adapt it to
@@ -16,16 +18,16 @@ import coterie.storage.SiblingLimits;
  * @param ring the settings of ring leases and voters
  */
 public record NodeSettings(
-        SiblingLimits siblings,
+        SiblingLimits siblingLimits,
         long probeIntervalNanos,
-        int requestsInFlight,
-        long heldBytes,
+        int maxRequestsInFlight,
+        long maxRecordMemoryBytes,
         HintSettings hints,
         RepairSettings repair,
         long backgroundBytesPerSecond,
         RingSettings ring) {
 
-    private static final long USUAL_HELD_BYTES = 256L << 20;
+    private static final long DEFAULT_MAX_RECORD_MEMORY_BYTES = 256L << 20;
 
     /**
      * Of a node that was told nothing: 100 siblings of 10 MiB, a probe a second, 4,096 requests in
@@ -42,17 +44,17 @@ public record NodeSettings(
 
     /** Of a node that was told nothing of the ring or of its heap. */
     public NodeSettings(
-            SiblingLimits siblings,
+            SiblingLimits siblingLimits,
             long probeIntervalNanos,
-            int requestsInFlight,
+            int maxRequestsInFlight,
             HintSettings hints,
             RepairSettings repair,
             long backgroundBytesPerSecond) {
         this(
-                siblings,
+                siblingLimits,
                 probeIntervalNanos,
-                requestsInFlight,
-                USUAL_HELD_BYTES,
+                maxRequestsInFlight,
+                DEFAULT_MAX_RECORD_MEMORY_BYTES,
                 hints,
                 repair,
                 backgroundBytesPerSecond,

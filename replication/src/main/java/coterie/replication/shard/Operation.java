@@ -33,12 +33,12 @@ public abstract class Operation<T> {
     private final long deadline;
     private final Tracer tracer;
     private final Consumer<T> listener;
-    private final List<Long> requests = new ArrayList<>(2);
+    private final List<Long> requestIds = new ArrayList<>(2);
     private final List<Environment.Timer> timers = new ArrayList<>(2);
-    private long heldBytes;
-    private int forgotten;
+    private long reservedBytes;
+    private int requestGeneration;
     private boolean ended;
-    private boolean isInProgress;
+    private boolean isRegistered;
     @Nullable Operation<?> previous;
     @Nullable Operation<?> next;
 
@@ -58,13 +58,13 @@ public abstract class Operation<T> {
     }
 
     /** The time is up: answer what there is to answer, and end. */
-    protected abstract void expired();
+    protected abstract void onDeadline();
 
     /**
      * The shard goes by another ring from now on, and so does this operation, which has not ended.
      * Most have nothing to change: the few requests that are rejected are as good as lost.
      */
-    protected void ringChanged() {}
+    protected void onRingChanged() {}
 
     protected final ShardContext shard() {
         return shard;
@@ -93,10 +93,10 @@ public abstract class Operation<T> {
     }
 
     /** Counts a record of this size as held until the end, in the place of a smaller one. */
-    protected final void hold(long bytes) {
-        if (!ended && bytes > heldBytes && bytes >= RecordMemoryUsage.MIN_COUNTED_BYTES) {
-            shard.heldRecords().add(bytes - heldBytes);
-            heldBytes = bytes;
+    protected final void reserveMemory(long bytes) {
+        if (!ended && bytes > reservedBytes && bytes >= RecordMemoryUsage.MIN_COUNTED_BYTES) {
+            shard.recordMemory().add(bytes - reservedBytes);
+            reservedBytes = bytes;
         }
     }
 
@@ -104,38 +104,39 @@ public abstract class Operation<T> {
      * Holds a reply's record. An operation that holds nothing yet must find room; one that does may
      * continue, so that some operation always finishes.
      */
-    protected final boolean tryToHold(long bytes) {
-        boolean hasRoom = heldBytes > 0 || mayHold(bytes);
-        if (hasRoom) {
-            hold(bytes);
+    protected final boolean tryReserveMemory(long bytes) {
+        boolean isAllowed = reservedBytes > 0 || hasMemoryFor(bytes);
+        if (isAllowed) {
+            reserveMemory(bytes);
         }
-        return hasRoom;
+        return isAllowed;
     }
 
     /** Whether the node has room for one more record of this size. */
-    protected final boolean mayHold(long bytes) {
-        return bytes < RecordMemoryUsage.MIN_COUNTED_BYTES || !shard.heldRecords().areTooMany();
+    protected final boolean hasMemoryFor(long bytes) {
+        return bytes < RecordMemoryUsage.MIN_COUNTED_BYTES
+                || !shard.recordMemory().isLimitReached();
     }
 
-    protected final boolean hasRoomToLinger() {
-        return heldBytes == 0 || shard.heldRecords().leaveRoomToLinger();
+    protected final boolean hasMemoryToAwaitLateReplies() {
+        return reservedBytes == 0 || shard.recordMemory().allowsAwaitingLateReplies();
     }
 
     /** Sees to it that the operation ends. */
     protected final void armDeadline() {
-        if (!ended && !isInProgress) {
-            isInProgress = true;
-            shard.inProgress().add(this);
+        if (!ended && !isRegistered) {
+            isRegistered = true;
+            shard.activeOperations().add(this);
         }
-        after(remainingNanos(), this::expired);
+        schedule(remainingNanos(), this::onDeadline);
     }
 
     /** Runs the task after the delay, unless the operation has ended by then. */
-    protected final Environment.Timer after(long delayNanos, Runnable task) {
+    protected final Environment.Timer schedule(long delayNanos, Runnable task) {
         if (ended) {
             return () -> {};
         }
-        timers.add(shard.environment().after(delayNanos, task));
+        timers.add(shard.environment().schedule(delayNanos, task));
         return timers.getLast();
     }
 
@@ -143,24 +144,24 @@ public abstract class Operation<T> {
      * Puts a request to a peer, unless there is no connection to it or the operation has ended;
      * false then.
      */
-    protected final <R extends PeerReply> boolean ask(
+    protected final <R extends PeerReply> boolean trySend(
             NodeId peer,
-            LongFunction<? extends PeerRequest<R>> query,
-            PendingCalls.Asker<R> asker) {
+            LongFunction<? extends PeerRequest<R>> request,
+            PendingCalls.ReplyHandler<R> handler) {
         if (ended || !shard.canSendTo(peer)) {
             return false;
         }
         if (!shard.environment().isCongested(peer)) {
-            requests.add(shard.calls().ask(peer, query, asker));
+            requestIds.add(shard.pendingCalls().send(peer, request, handler));
             return true;
         }
         // Back-pressure: the operation keeps its record, and so delays the admission of others.
-        int forgottenBefore = forgotten;
-        after(
+        int generation = requestGeneration;
+        schedule(
                 CONGESTION_PAUSE_NANOS,
                 () -> {
-                    if (forgotten == forgottenBefore && !ask(peer, query, asker)) {
-                        asker.failed(peer, ReplicaState.UNREACHABLE);
+                    if (requestGeneration == generation && !trySend(peer, request, handler)) {
+                        handler.onFailed(peer, ReplicaState.UNREACHABLE);
                     }
                 });
         return true;
@@ -171,65 +172,66 @@ public abstract class Operation<T> {
             NodeId peer,
             LongFunction<? extends PeerRequest<R>> request,
             Consumer<R> onReply,
-            Consumer<NoReply> onFailure) {
-        PendingCalls.Asker<R> asker =
-                new PendingCalls.Asker<>() {
+            Consumer<CallFailure> onFailure) {
+        PendingCalls.ReplyHandler<R> handler =
+                new PendingCalls.ReplyHandler<>() {
                     @Override
-                    public void answered(NodeId from, R reply) {
+                    public void onReply(NodeId from, R reply) {
                         onReply.accept(reply);
                     }
 
                     @Override
-                    public void rejected(NodeId from, PeerReply.Refused rejected) {
-                        onFailure.accept(new NoReply(rejected.reason().state(), rejected));
+                    public void onRejected(NodeId from, PeerReply.Refused rejection) {
+                        onFailure.accept(
+                                new CallFailure(rejection.reason().toReplicaState(), rejection));
                     }
 
                     @Override
-                    public void failed(NodeId to, ReplicaState state) {
-                        onFailure.accept(new NoReply(state, null));
+                    public void onFailed(NodeId to, ReplicaState state) {
+                        onFailure.accept(new CallFailure(state, null));
                     }
                 };
-        if (!ask(peer, request, asker)) {
-            asker.failed(peer, ReplicaState.UNREACHABLE);
+        if (!trySend(peer, request, handler)) {
+            handler.onFailed(peer, ReplicaState.UNREACHABLE);
         }
     }
 
     /** Finds out whether the peer's shard for the key responds. A rejection is a response too. */
-    protected final void probe(NodeId peer, Key key, Consumer<Boolean> isUp) {
+    protected final void probe(NodeId peer, Key key, Consumer<Boolean> onResult) {
         call(
                 peer,
                 id -> new PeerRequest.Probe(id, shard.epoch(), shard.rings().partitionOf(key)),
-                _ -> isUp.accept(true),
-                failure -> isUp.accept(failure.rejection() != null));
+                _ -> onResult.accept(true),
+                failure -> onResult.accept(failure.rejection() != null));
     }
 
     /** Does not wait for the answers to its requests any more. */
-    protected final void forgetRequests() {
-        for (int i = 0; i < requests.size(); i++) {
-            shard.calls().forget(requests.get(i));
+    protected final void abandonRequests() {
+        for (int i = 0; i < requestIds.size(); i++) {
+            shard.pendingCalls().abandon(requestIds.get(i));
         }
-        requests.clear();
-        forgotten++;
+        requestIds.clear();
+        requestGeneration++;
     }
 
     /** Ends the operation and reports its result, unless it has already ended. */
     protected final void finish(@Nullable T result) {
         if (!ended) {
-            end();
+            endWithoutResult();
             listener.accept(result);
         }
     }
 
-    protected final void end() {
+    protected final void endWithoutResult() {
         if (!ended) {
             ended = true;
-            if (isInProgress) {
-                shard.inProgress().remove(this);
+            if (isRegistered) {
+                shard.activeOperations().remove(this);
             }
-            if (heldBytes > 0) {
-                shard.heldRecords().add(-heldBytes);
+            if (reservedBytes > 0) {
+                shard.recordMemory().add(-reservedBytes);
             }
-            forgetRequests();
+            abandonRequests();
             for (int i = 0; i < timers.size(); i++) {
                 timers.get(i).cancel();
             }

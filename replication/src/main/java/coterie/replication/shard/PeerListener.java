@@ -8,31 +8,31 @@ import coterie.ring.NodeId;
 public interface PeerListener {
 
     /** A message has come from a peer that passed the handshake. */
-    void received(NodeId from, Message message);
+    void onMessage(NodeId from, Message message);
 
     /** A connection to the peer stands, and its handshake was accepted. */
-    void connected(NodeId peer);
+    void onConnected(NodeId peer);
 
     /**
      * The last connection to the peer is gone, or could not be made, or it is no peer any more, or
      * not at the same address. What was sent and not answered may be lost.
      */
-    void disconnected(NodeId peer);
+    void onDisconnected(NodeId peer);
 
     /**
      * A peer rejects this node as a former member: one that has left the cluster or was removed,
      * and whose name is never given again. It comes after each attempt to connect that ends so, and
      * is what one peer says, over a connection on which nobody proves a name.
      *
-     * @param by the peer that was called
+     * @param peer the peer that was called
      * @param detail what it said, for an operator
      */
-    void turnedAway(NodeId by, String detail);
+    void onRejectedAsFormerMember(NodeId peer, String detail);
 
     /**
      * One who is no member, as far as this node knows, says that it belongs to the cluster, and
      * goes by a newer ring. It is rejected; but this node may have missed, or forgotten, that it
      * came. It is what a stranger says, and proves nothing.
      */
-    default void ahead(NodeId stranger, Epoch epoch) {}
+    default void onUnknownNodeWithNewerEpoch(NodeId unknownNode, Epoch epoch) {}
 }

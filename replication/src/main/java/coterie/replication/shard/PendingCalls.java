@@ -20,32 +20,32 @@ import java.util.function.LongFunction;
 public final class PendingCalls {
 
     private final Environment environment;
-    private final Latencies latencies;
-    private final Map<Long, Call<?>> open = new LinkedHashMap<>();
-    private final int shard;
+    private final PeerLatencies latencies;
+    private final Map<Long, PendingCall<?>> callsById = new LinkedHashMap<>();
+    private final int shardIndex;
     private long sequence;
 
     /**
      * @param latencies told of whoever is asked and answers
-     * @param shard the shard's number, which stands in the ids of its requests
+     * @param shardIndex the shard's number, which stands in the ids of its requests
      */
-    PendingCalls(Environment environment, Latencies latencies, int shard) {
+    PendingCalls(Environment environment, PeerLatencies latencies, int shardIndex) {
         this.environment = environment;
         this.latencies = latencies;
-        this.shard = shard;
+        this.shardIndex = shardIndex;
         // Ids of this process must not be taken for those of its predecessor, whose replies may
         // still be in progress.
         this.sequence = environment.random().nextLong() >>> (Message.SHARD_BITS + 2);
     }
 
     /**
-     * Receives the reply to a request. Called at most once, and never from inside {@link #ask}.
+     * Receives the reply to a request. Called at most once, and never from inside {@link #send}.
      *
      * @param <R> the reply if the request is served
      */
-    public interface Asker<R extends PeerReply> {
+    public interface ReplyHandler<R extends PeerReply> {
 
-        void answered(NodeId from, R reply);
+        void onReply(NodeId from, R reply);
 
         /** What hears of the steps that the other node has taken. */
         default Tracer tracer() {
@@ -53,8 +53,8 @@ public final class PendingCalls {
         }
 
         /** The request was not served, and changed nothing. */
-        default void rejected(NodeId from, PeerReply.Refused rejected) {
-            failed(from, rejected.reason().state());
+        default void onRejected(NodeId from, PeerReply.Refused rejection) {
+            onFailed(from, rejection.reason().toReplicaState());
         }
 
         /**
@@ -63,81 +63,87 @@ public final class PendingCalls {
          * @param state {@code UNREACHABLE} where the connection broke, {@code FAILED} where the
          *     answer is none to the request
          */
-        void failed(NodeId to, ReplicaState state);
+        void onFailed(NodeId to, ReplicaState state);
     }
 
-    private record Call<R extends PeerReply>(
-            NodeId to, Class<R> replyType, Asker<R> asker, long sinceNanos, boolean isRead) {
+    private record PendingCall<R extends PeerReply>(
+            NodeId to,
+            Class<R> replyType,
+            ReplyHandler<R> handler,
+            long sentAtNanos,
+            boolean isRead) {
 
-        void answer(PeerReply reply) {
+        void dispatch(PeerReply reply) {
             if (replyType.isInstance(reply)) {
-                asker.answered(to, replyType.cast(reply));
-            } else if (reply instanceof PeerReply.Refused rejected) {
-                asker.rejected(to, rejected);
+                handler.onReply(to, replyType.cast(reply));
+            } else if (reply instanceof PeerReply.Refused rejection) {
+                handler.onRejected(to, rejection);
             } else {
-                asker.failed(to, ReplicaState.FAILED);
+                handler.onFailed(to, ReplicaState.FAILED);
             }
         }
     }
 
     /** Puts a request and returns its id. */
-    <R extends PeerReply> long ask(
-            NodeId to, LongFunction<? extends PeerRequest<R>> query, Asker<R> asker) {
-        long id = sequence++ << Message.SHARD_BITS | shard;
+    <R extends PeerReply> long send(
+            NodeId to,
+            LongFunction<? extends PeerRequest<R>> requestFactory,
+            ReplyHandler<R> handler) {
+        long id = sequence++ << Message.SHARD_BITS | shardIndex;
         long now = environment.nanos();
-        PeerRequest<R> request = query.apply(id);
-        open.put(
+        PeerRequest<R> request = requestFactory.apply(id);
+        callsById.put(
                 id,
-                new Call<>(
+                new PendingCall<>(
                         to,
                         request.replyType(),
-                        asker,
+                        handler,
                         now,
-                        request.timing() == PeerRequest.Timing.IMMEDIATE));
-        if (request.timing() != PeerRequest.Timing.DELAYED) {
-            latencies.asked(to, now);
+                        request.responseTiming() == PeerRequest.ResponseTiming.IMMEDIATE));
+        if (request.responseTiming() != PeerRequest.ResponseTiming.DELAYED) {
+            latencies.onRequestSent(to, now);
         }
         environment.send(to, request);
         return id;
     }
 
     /** Does not wait for the answer any more. */
-    void forget(long id) {
-        open.remove(id);
+    void abandon(long id) {
+        callsById.remove(id);
     }
 
     /**
      * Hands the reply to its asker; false if nobody waits for it, or it comes from somebody else
      * than was asked.
      */
-    public boolean answered(NodeId from, PeerReply reply) {
+    public boolean onReply(NodeId from, PeerReply reply) {
         long now = environment.nanos();
-        latencies.heard(from, now);
-        Call<?> call = open.get(reply.id());
+        latencies.onReply(from, now);
+        PendingCall<?> call = callsById.get(reply.id());
         if (call == null || !call.to().equals(from)) {
             return false;
         }
-        if (reply instanceof PeerReply.TraceSteps explained) {
-            call.asker().tracer().explained(from, explained.steps());
+        if (reply instanceof PeerReply.TraceSteps trace) {
+            call.handler().tracer().recordRemoteSteps(from, trace.steps());
             return true;
         }
-        open.remove(reply.id());
+        callsById.remove(reply.id());
         if (call.isRead() && call.replyType().isInstance(reply)) {
-            latencies.observe(from, now - call.sinceNanos());
+            latencies.recordLatency(from, now - call.sentAtNanos());
         }
-        call.answer(reply);
+        call.dispatch(reply);
         return true;
     }
 
     /** Fails every request to the peer, oldest first. */
-    void lost(NodeId peer) {
-        latencies.lost(peer);
-        List<Call<?>> failed = new ArrayList<>();
-        open.values().removeIf(call -> call.to().equals(peer) && failed.add(call));
-        failed.forEach(call -> call.asker().failed(peer, ReplicaState.UNREACHABLE));
+    void onDisconnected(NodeId peer) {
+        latencies.onDisconnected(peer);
+        List<PendingCall<?>> failed = new ArrayList<>();
+        callsById.values().removeIf(call -> call.to().equals(peer) && failed.add(call));
+        failed.forEach(call -> call.handler().onFailed(peer, ReplicaState.UNREACHABLE));
     }
 
     public int size() {
-        return open.size();
+        return callsById.size();
     }
 }

@@ -16,126 +16,132 @@ import org.jspecify.annotations.Nullable;
 final class RecentReplies {
 
     /** The number of no request. */
-    static final long NONE = 0;
+    static final long NOT_FOUND = 0;
 
-    private static final int FIRST_CAPACITY = 16;
+    private static final int INITIAL_CAPACITY = 16;
 
     private final Output encoded = new Output();
-    private Ring ring = new Ring(FIRST_CAPACITY);
-    private long oldest = NONE + 1;
-    private long next = oldest;
+    private RingBuffer buffer = new RingBuffer(INITIAL_CAPACITY);
+    private long oldestSequence = NOT_FOUND + 1;
+    private long nextSequence = oldestSequence;
 
     /**
      * The ring buffer. Requests whose ids have the same hash form a chain from newest to oldest.
      * Nothing is ever unlinked, because a search stops at the first evicted number.
      */
-    private static final class Ring {
+    private static final class RingBuffer {
         private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
 
         private final int capacity;
         private final long[] newestByHash;
-        private final long[] earlier;
+        private final long[] previousInChain;
         private final long[] ids;
-        private final long[] cameNanos;
+        private final long[] arrivalNanos;
         private final NodeId[] senders;
         private final byte[] @Nullable [] replies;
 
         /**
          * @param capacity a power of two
          */
-        Ring(int capacity) {
+        RingBuffer(int capacity) {
             this.capacity = capacity;
             newestByHash = new long[capacity];
-            earlier = new long[capacity];
+            previousInChain = new long[capacity];
             ids = new long[capacity];
-            cameNanos = new long[capacity];
+            arrivalNanos = new long[capacity];
             senders = new NodeId[capacity];
             replies = new byte[capacity][];
         }
 
-        int slot(long number) {
-            return (int) number & (capacity - 1);
+        int slot(long sequence) {
+            return (int) sequence & (capacity - 1);
         }
 
         int hash(long id) {
             return slot((id * GOLDEN_RATIO) >>> Integer.SIZE);
         }
 
-        void put(long number, NodeId from, long id, long nanos, byte @Nullable [] reply) {
-            int at = slot(number);
-            earlier[at] = newestByHash[hash(id)];
-            newestByHash[hash(id)] = number;
-            ids[at] = id;
-            cameNanos[at] = nanos;
-            senders[at] = from;
-            replies[at] = reply;
+        void put(long sequence, NodeId from, long id, long nanos, byte @Nullable [] reply) {
+            int index = slot(sequence);
+            previousInChain[index] = newestByHash[hash(id)];
+            newestByHash[hash(id)] = sequence;
+            ids[index] = id;
+            arrivalNanos[index] = nanos;
+            senders[index] = from;
+            replies[index] = reply;
         }
     }
 
-    /** The request's number, or {@link #NONE}. */
+    /** The request's number, or {@link #NOT_FOUND}. */
     long find(NodeId from, long id) {
-        long number = ring.newestByHash[ring.hash(id)];
-        while (number >= oldest) {
-            int at = ring.slot(number);
-            if (ring.ids[at] == id && ring.senders[at].equals(from)) {
-                return number;
+        long sequence = buffer.newestByHash[buffer.hash(id)];
+        while (sequence >= oldestSequence) {
+            int index = buffer.slot(sequence);
+            if (buffer.ids[index] == id && buffer.senders[index].equals(from)) {
+                return sequence;
             }
-            number = ring.earlier[at];
+            sequence = buffer.previousInChain[index];
         }
-        return NONE;
+        return NOT_FOUND;
     }
 
     /** Takes a request that has no reply yet, and returns its number. */
     long add(NodeId from, long id, long nanos) {
-        if (size() == ring.capacity) {
+        if (size() == buffer.capacity) {
             grow();
         }
-        ring.put(next, from, id, nanos, null);
-        return next++;
+        buffer.put(nextSequence, from, id, nanos, null);
+        return nextSequence++;
     }
 
     private void grow() {
-        Ring full = ring;
-        ring = new Ring(2 * full.capacity);
-        for (long number = oldest; number < next; number++) {
-            int at = full.slot(number);
-            ring.put(number, full.senders[at], full.ids[at], full.cameNanos[at], full.replies[at]);
+        RingBuffer oldBuffer = buffer;
+        buffer = new RingBuffer(2 * oldBuffer.capacity);
+        for (long sequence = oldestSequence; sequence < nextSequence; sequence++) {
+            int index = oldBuffer.slot(sequence);
+            buffer.put(
+                    sequence,
+                    oldBuffer.senders[index],
+                    oldBuffer.ids[index],
+                    oldBuffer.arrivalNanos[index],
+                    oldBuffer.replies[index]);
         }
     }
 
     /** Keeps a request's reply, unless the request was forgotten meanwhile. */
-    void answered(long number, PeerReply reply) {
-        if (number >= oldest) {
+    void storeReply(long sequence, PeerReply reply) {
+        if (sequence >= oldestSequence) {
             encoded.clear();
             MessageCodec.encode(reply, encoded);
-            ring.replies[ring.slot(number)] = encoded.toBytes();
+            buffer.replies[buffer.slot(sequence)] = encoded.toBytes();
         }
     }
 
     /** The reply to a request that was just found, or null where it is still to come. */
-    @Nullable PeerReply reply(long number) {
-        byte[] bytes = ring.replies[ring.slot(number)];
+    @Nullable PeerReply reply(long sequence) {
+        byte[] bytes = buffer.replies[buffer.slot(sequence)];
         if (bytes == null) {
             return null;
         }
         try {
             return (PeerReply)
-                    ((MessageCodec.Known) MessageCodec.decode(bytes, 0, bytes.length)).message();
+                    ((MessageCodec.KnownMessage) MessageCodec.decode(bytes, 0, bytes.length))
+                            .message();
         } catch (MalformedException e) {
             throw new IllegalStateException("bytes that this shard wrote itself", e);
         }
     }
 
     int size() {
-        return (int) (next - oldest);
+        return (int) (nextSequence - oldestSequence);
     }
 
     /** When the oldest request came, if there is any. */
-    long oldestNanos() {
-        return ring.cameNanos[ring.slot(oldest)];
+    long oldestArrivalNanos() {
+        return buffer.arrivalNanos[buffer.slot(oldestSequence)];
     }
 
-    void forgetOldest() {
-        ring.replies[ring.slot(oldest++)] = null;
+    void evictOldest() {
+        buffer.replies[buffer.slot(oldestSequence++)] = null;
     }
 }

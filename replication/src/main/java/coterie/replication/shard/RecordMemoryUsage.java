@@ -13,50 +13,50 @@ public final class RecordMemoryUsage {
     /** Smaller ones are bounded by the number of requests, and change no count that others read. */
     static final long MIN_COUNTED_BYTES = 8 << 10;
 
-    private final List<RecordMemoryUsage> all;
+    private final List<RecordMemoryUsage> allShards;
     private final long maxBytes;
-    private volatile long ownBytes;
+    private volatile long shardBytes;
 
-    private RecordMemoryUsage(List<RecordMemoryUsage> all, long maxBytes) {
-        this.all = all;
+    private RecordMemoryUsage(List<RecordMemoryUsage> allShards, long maxBytes) {
+        this.allShards = allShards;
         this.maxBytes = maxBytes;
     }
 
     /** One for each of so many shards, which share the bound. */
-    public static List<RecordMemoryUsage> ofShards(int shards, long maxBytes) {
-        List<RecordMemoryUsage> all = new ArrayList<>(shards);
-        while (all.size() < shards) {
-            all.add(new RecordMemoryUsage(all, maxBytes));
+    public static List<RecordMemoryUsage> ofShards(int shardCount, long maxBytes) {
+        List<RecordMemoryUsage> allShards = new ArrayList<>(shardCount);
+        while (allShards.size() < shardCount) {
+            allShards.add(new RecordMemoryUsage(allShards, maxBytes));
         }
-        return List.copyOf(all);
+        return List.copyOf(allShards);
     }
 
     /** Counts more of them, or fewer; in its own shard alone. */
-    void add(long moreBytes) {
-        long before = ownBytes;
-        ownBytes = before + moreBytes;
+    void add(long deltaBytes) {
+        long before = shardBytes;
+        shardBytes = before + deltaBytes;
     }
 
     /** The bound, divided among the shards. */
-    long bytesPerShard() {
-        return maxBytes / all.size();
+    long maxBytesPerShard() {
+        return maxBytes / allShards.size();
     }
 
-    private long bytes() {
+    private long totalBytes() {
         long sum = 0;
-        for (int i = 0; i < all.size(); i++) {
-            sum += all.get(i).ownBytes;
+        for (int i = 0; i < allShards.size(); i++) {
+            sum += allShards.get(i).shardBytes;
         }
         return sum;
     }
 
     /** Whether requests are to be shed until some have ended. */
-    public boolean areTooMany() {
-        return bytes() >= maxBytes;
+    public boolean isLimitReached() {
+        return totalBytes() >= maxBytes;
     }
 
     /** Those who have their answer get half, so that a slow replica sheds no request. */
-    boolean leaveRoomToLinger() {
-        return bytes() <= maxBytes / 2;
+    boolean allowsAwaitingLateReplies() {
+        return totalBytes() <= maxBytes / 2;
     }
 }

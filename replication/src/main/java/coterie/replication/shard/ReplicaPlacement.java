@@ -25,21 +25,24 @@ public final class ReplicaPlacement {
     }
 
     /** All that may hold copies by the ring of reads, in the order of its preference list. */
-    public List<NodeId> now(PartitionId partition) {
-        return rings.replicas(partition, StoredRecord.MAX_COPIES).primaries();
+    public List<NodeId> readReplicas(PartitionId partition) {
+        return rings.readPreferenceList(partition, StoredRecord.MAX_REPLICA_COUNT).primaries();
     }
 
     /** All that may hold copies by the other ring of writes; none where there is no other. */
-    public List<NodeId> besides(PartitionId partition) {
-        Ring also = rings.topology().also();
-        return also == null
+    public List<NodeId> extraWriteReplicas(PartitionId partition) {
+        Ring extraWriteRing = rings.topology().extraWriteRing();
+        return extraWriteRing == null
                 ? List.of()
-                : also.preferenceList(partition, StoredRecord.MAX_COPIES).primaries();
+                : extraWriteRing
+                        .preferenceList(partition, StoredRecord.MAX_REPLICA_COUNT)
+                        .primaries();
     }
 
     /** Whether the node may hold copies by any ring in force. */
-    public boolean isOne(PartitionId partition, NodeId node) {
-        return now(partition).contains(node) || besides(partition).contains(node);
+    public boolean isReplica(PartitionId partition, NodeId node) {
+        return readReplicas(partition).contains(node)
+                || extraWriteReplicas(partition).contains(node);
     }
 
     /**
@@ -48,19 +51,21 @@ public final class ReplicaPlacement {
      * gets nothing any more but writes; and one that comes to stand further back in the list holds
      * no records of few copies any more, though it may hold others.
      */
-    public boolean isToHold(PartitionId partition, NodeId node, int copies) {
-        return isAmong(now(partition), node, copies)
-                || (isBeginning() && isAmong(besides(partition), node, copies));
+    public boolean shouldReceive(PartitionId partition, NodeId node, int replicaCount) {
+        return isAmongFirst(readReplicas(partition), node, replicaCount)
+                || (isBuildingNewReplicas()
+                        && isAmongFirst(extraWriteReplicas(partition), node, replicaCount));
     }
 
     /** Whether the node holds records of so many copies by any ring in force. */
-    public boolean isOne(PartitionId partition, NodeId node, int copies) {
-        return isAmong(now(partition), node, copies) || isAmong(besides(partition), node, copies);
+    public boolean isReplica(PartitionId partition, NodeId node, int replicaCount) {
+        return isAmongFirst(readReplicas(partition), node, replicaCount)
+                || isAmongFirst(extraWriteReplicas(partition), node, replicaCount);
     }
 
-    private static boolean isAmong(List<NodeId> list, NodeId node, int copies) {
-        int place = list.indexOf(node);
-        return place >= 0 && place < copies;
+    private static boolean isAmongFirst(List<NodeId> list, NodeId node, int replicaCount) {
+        int position = list.indexOf(node);
+        return position >= 0 && position < replicaCount;
     }
 
     /**
@@ -68,23 +73,24 @@ public final class ReplicaPlacement {
      * in progress, and until whoever lost a partition has dropped it, somebody else may hold what
      * no replica has.
      */
-    public boolean areSettled() {
-        return !rings.topology().isChanging() && rings.agreed().membership().dropping().isEmpty();
+    public boolean isRebalanceComplete() {
+        return !rings.topology().isChanging()
+                && rings.metadata().membership().pendingDrops().isEmpty();
     }
 
     /** Whether a change has begun, in which new replicas are to be made. */
-    public boolean isBeginning() {
-        PendingRingChange change = rings.agreed().membership().undertaking();
+    public boolean isBuildingNewReplicas() {
+        PendingRingChange change = rings.metadata().membership().pendingChange();
         return change != null && change.step() == Step.BEGIN && !change.isCancelled();
     }
 
     /** Whether this node hands over what it holds, since it goes with the change in progress. */
     public boolean isHandingOver() {
-        PendingRingChange change = rings.agreed().membership().undertaking();
+        PendingRingChange change = rings.metadata().membership().pendingChange();
         return change != null
                 && change.step() == Step.SWITCH
-                && change.change().departing().contains(self)
-                && !change.change().givesUpDeparting();
+                && change.change().departingMembers().contains(self)
+                && !change.change().treatsDepartingAsDead();
     }
 
     /**
@@ -92,23 +98,23 @@ public final class ReplicaPlacement {
      * each pair of places that they have, since while the cluster passes from one ring to another a
      * new replica is compared with an old one.
      */
-    public SortedSet<Integer> commonCopies(PartitionId partition, NodeId peer) {
-        SortedSet<Integer> copies = new TreeSet<>();
+    public SortedSet<Integer> sharedMinReplicaCounts(PartitionId partition, NodeId peer) {
+        SortedSet<Integer> replicaCounts = new TreeSet<>();
         if (!peer.equals(self)) {
-            for (int own : places(partition, self)) {
-                for (int other : places(partition, peer)) {
-                    copies.add(Math.max(own, other) + 1);
+            for (int localPosition : positionsOf(partition, self)) {
+                for (int peerPosition : positionsOf(partition, peer)) {
+                    replicaCounts.add(Math.max(localPosition, peerPosition) + 1);
                 }
             }
         }
-        return copies;
+        return replicaCounts;
     }
 
-    private SortedSet<Integer> places(PartitionId partition, NodeId node) {
-        SortedSet<Integer> places = new TreeSet<>();
-        places.add(now(partition).indexOf(node));
-        places.add(besides(partition).indexOf(node));
-        places.remove(-1);
-        return places;
+    private SortedSet<Integer> positionsOf(PartitionId partition, NodeId node) {
+        SortedSet<Integer> positions = new TreeSet<>();
+        positions.add(readReplicas(partition).indexOf(node));
+        positions.add(extraWriteReplicas(partition).indexOf(node));
+        positions.remove(-1);
+        return positions;
     }
 }

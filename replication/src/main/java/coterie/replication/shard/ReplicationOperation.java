@@ -8,7 +8,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.UpdateListener;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * acknowledgements.
  */
 public abstract class ReplicationOperation<T> extends Operation<T>
-        implements PendingCalls.Asker<PeerReply.Stored> {
+        implements PendingCalls.ReplyHandler<PeerReply.Stored> {
 
     private final Key key;
 
@@ -46,25 +46,25 @@ public abstract class ReplicationOperation<T> extends Operation<T>
      *
      * @param state {@link ReplicaState#OK} where the node holds the siblings durably
      */
-    protected abstract void heard(NodeId node, ReplicaState state);
+    protected abstract void onReplicaResult(NodeId node, ReplicaState state);
 
     protected final Key key() {
         return key;
     }
 
     /** Sends the record to a replica, or stores them here; as a hint where it stands in for one. */
-    protected final void replicate(Target to, SharedRecord record) {
-        tracer().asked(to, "store");
+    protected final void replicate(Target to, ReplicatedRecord record) {
+        tracer().recordRequest(to, "store");
         if (to.node().equals(shard().self())) {
-            store(to.standsInFor(), record);
-        } else if (!ask(to.node(), id -> replicateRequest(id, to, record), this)) {
-            heard(to.node(), ReplicaState.UNREACHABLE);
+            storeLocally(to.fallbackFor(), record);
+        } else if (!trySend(to.node(), id -> replicateRequest(id, to, record), this)) {
+            onReplicaResult(to.node(), ReplicaState.UNREACHABLE);
         }
     }
 
     /** Sends a delta of the record to another primary, and the record if that does not suffice. */
-    protected final void replicate(Target to, SharedRecord record, SiblingsDelta delta) {
-        tracer().asked(to, "store");
+    protected final void replicate(Target to, ReplicatedRecord record, SiblingsDelta delta) {
+        tracer().recordRequest(to, "store");
         call(
                 to.node(),
                 id ->
@@ -73,66 +73,68 @@ public abstract class ReplicationOperation<T> extends Operation<T>
                                 shard().epoch(),
                                 key,
                                 delta,
-                                record.copies(),
+                                record.replicaCount(),
                                 remainingMillis()),
-                reply -> answered(to.node(), reply),
+                reply -> onReply(to.node(), reply),
                 failure -> {
                     PeerReply.Refused rejection = failure.rejection();
                     if (rejection == null) {
-                        failed(to.node(), failure.state());
+                        onFailed(to.node(), failure.state());
                     } else if (rejection.reason() == PeerReply.Reason.UNSUPPORTED) {
                         replicate(to, record);
                     } else {
-                        rejected(to.node(), rejection);
+                        onRejected(to.node(), rejection);
                     }
                 });
     }
 
-    private void store(@Nullable NodeId hintFor, SharedRecord record) {
+    private void storeLocally(@Nullable NodeId hintFor, ReplicatedRecord record) {
         if (hintFor == null) {
-            shard().engine().update(key, new Merge(record, false), new Here());
+            shard().engine().update(key, new Merge(record, false), new LocalStoreListener());
         } else {
             StoreHint hint = new StoreHint(record, true);
-            shard().engine().update(new Slot.Hint(hintFor, key), hint, new Here());
+            shard().engine().update(new Slot.Hint(hintFor, key), hint, new LocalStoreListener());
         }
     }
 
-    private WriteRequest.Replicate replicateRequest(long id, Target to, SharedRecord record) {
+    private WriteRequest.Replicate replicateRequest(long id, Target to, ReplicatedRecord record) {
         return new WriteRequest.Replicate(
-                id, shard().epoch(), key, record, to.standsInFor(), remainingMillis());
+                id, shard().epoch(), key, record, to.fallbackFor(), remainingMillis());
     }
 
-    private final class Here implements UpdateListener {
+    private final class LocalStoreListener implements UpdateListener {
         @Override
-        public boolean isStillWanted() {
+        public boolean isCallerWaiting() {
             return !hasEnded();
         }
 
         @Override
-        public void completed(UpdateOutcome outcome) {
+        public void onCompleted(UpdateOutcome outcome) {
             if (hasEnded()) {
                 return;
             }
-            boolean isHeld = outcome instanceof UpdateOutcome.Durable;
-            heard(shard().self(), isHeld ? ReplicaState.OK : PeerReply.Reason.of(outcome).state());
+            boolean isStored = outcome instanceof UpdateOutcome.Durable;
+            onReplicaResult(
+                    shard().self(),
+                    isStored ? ReplicaState.OK : PeerReply.Reason.of(outcome).toReplicaState());
         }
     }
 
     @Override
-    public final void answered(NodeId from, PeerReply.Stored reply) {
-        heard(from, ReplicaState.OK);
+    public final void onReply(NodeId from, PeerReply.Stored reply) {
+        onReplicaResult(from, ReplicaState.OK);
     }
 
     /** Where it was rejected for a ring that is still to come, {@link #ringChanged} sees to it. */
     @Override
-    public final void rejected(NodeId from, PeerReply.Refused rejected) {
-        if (!shard().isToCome(from, rejected)) {
-            failed(from, rejected.reason().state());
+    public final void onRejected(NodeId from, PeerReply.Refused rejection) {
+        if (!shard().fetchRingIfNewer(from, rejection)) {
+            onFailed(from, rejection.reason().toReplicaState());
         }
     }
 
     @Override
-    public final void failed(NodeId to, ReplicaState state) {
-        heard(to, state);
+    public final void onFailed(NodeId to, ReplicaState state) {
+        onReplicaResult(to, state);
     }
 }

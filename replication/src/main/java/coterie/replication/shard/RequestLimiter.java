@@ -9,50 +9,50 @@ import java.util.function.Consumer;
  */
 public final class RequestLimiter {
 
-    private final ShardParts parts;
+    private final ShardDependencies dependencies;
     private final NodeSettings settings;
     private final BackgroundBudget budget;
-    private final RecordMemoryUsage held;
-    private final PositionReports positions;
-    private int requests;
+    private final RecordMemoryUsage recordMemory;
+    private final StoragePositionReporter positionReporter;
+    private int requestsInFlight;
 
     RequestLimiter(
-            ShardParts parts,
+            ShardDependencies dependencies,
             NodeSettings settings,
             BackgroundBudget budget,
-            RecordMemoryUsage held,
-            PositionReports positions) {
-        this.positions = positions;
-        this.parts = parts;
+            RecordMemoryUsage recordMemory,
+            StoragePositionReporter positionReporter) {
+        this.positionReporter = positionReporter;
+        this.dependencies = dependencies;
         this.settings = settings;
         this.budget = budget;
-        this.held = held;
+        this.recordMemory = recordMemory;
     }
 
-    /** Takes a request, of which {@link #counted} is to hear the end; or sheds it. */
-    public boolean admit(Consumer<? super Failure.Overloaded> listener) {
-        if (requests < settings.requestsInFlight() && !held.areTooMany()) {
-            requests++;
+    /** Takes a request, of which {@link #releaseOnCompletion} is to hear the end; or sheds it. */
+    public boolean admitOrReject(Consumer<? super Failure.Overloaded> listener) {
+        if (requestsInFlight < settings.maxRequestsInFlight() && !recordMemory.isLimitReached()) {
+            requestsInFlight++;
             return true;
         }
-        parts.events().happened(Event.REQUEST_SHED);
+        dependencies.events().recordEvent(Event.REQUEST_SHED);
         listener.accept(Failure.Overloaded.OVERLOADED);
         return false;
     }
 
     /** Who hears how a request ends that was taken. */
-    public <T> Consumer<T> counted(Consumer<T> listener) {
-        long since = parts.environment().nanos();
+    public <T> Consumer<T> releaseOnCompletion(Consumer<T> listener) {
+        long startNanos = dependencies.environment().nanos();
         return outcome -> {
-            requests--;
-            budget.requestTook(parts.environment().nanos() - since);
-            positions.beforeResponseToClient();
+            requestsInFlight--;
+            budget.recordClientLatency(dependencies.environment().nanos() - startNanos);
+            positionReporter.beforeResponseToClient();
             listener.accept(outcome);
         };
     }
 
     /** Which part of the requests that there is room for is in flight, of 255. */
     public int load() {
-        return (int) (255L * requests / settings.requestsInFlight());
+        return (int) (255L * requestsInFlight / settings.maxRequestsInFlight());
     }
 }

@@ -12,5 +12,5 @@ public record RingSettings(long leaseNanos, int voters) {
 
     /** A lease of 10 seconds, and 5 voters. */
     public static final RingSettings DEFAULT =
-            new RingSettings(LeaseMetadata.DEFAULT.heldNanos(), 5);
+            new RingSettings(LeaseMetadata.DEFAULT.durationNanos(), 5);
 }

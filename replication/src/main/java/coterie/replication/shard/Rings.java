@@ -13,12 +13,12 @@ import java.util.List;
 /** One shard's copy of the active rings and the rest of the cluster metadata. */
 public final class Rings {
 
-    private ClusterMetadata agreed;
+    private ClusterMetadata metadata;
     private Topology topology;
 
-    public Rings(ClusterMetadata agreed) {
-        this.agreed = agreed;
-        this.topology = agreed.membership().topology();
+    public Rings(ClusterMetadata metadata) {
+        this.metadata = metadata;
+        this.topology = metadata.membership().topology();
     }
 
     /**
@@ -29,15 +29,15 @@ public final class Rings {
      */
     public boolean adopt(ClusterMetadata next) {
         boolean isNewEpoch = !next.membership().epoch().equals(epoch());
-        agreed = next;
+        metadata = next;
         if (isNewEpoch) {
             topology = next.membership().topology();
         }
         return isNewEpoch;
     }
 
-    public ClusterMetadata agreed() {
-        return agreed;
+    public ClusterMetadata metadata() {
+        return metadata;
     }
 
     public Topology topology() {
@@ -49,31 +49,31 @@ public final class Rings {
     }
 
     /** The ring of reads. */
-    public Ring reads() {
-        return topology.reads();
+    public Ring readRing() {
+        return topology.readRing();
     }
 
     /** What holds for the bucket's requests that do not say otherwise. */
-    public BucketProperties bucket(String name) {
-        return agreed.bucket(name);
+    public BucketProperties bucketProperties(String name) {
+        return metadata.bucket(name);
     }
 
     public PartitionId partitionOf(Key key) {
-        return reads().partitioner().of(key);
+        return readRing().partitioner().of(key);
     }
 
     /** The key's preference list, split after the first n; a smaller cluster has a shorter one. */
-    public PreferenceList replicas(Key key, int n) {
-        return replicas(partitionOf(key), n);
+    public PreferenceList readPreferenceList(Key key, int n) {
+        return readPreferenceList(partitionOf(key), n);
     }
 
     /** The same of a partition. */
-    public PreferenceList replicas(PartitionId partition, int n) {
-        return reads().preferenceList(partition, n);
+    public PreferenceList readPreferenceList(PartitionId partition, int n) {
+        return readRing().preferenceList(partition, n);
     }
 
     /** The preference lists in each of which a write of the key needs its quorum. */
-    public List<PreferenceList> writeLists(Key key, int n) {
-        return topology.writeLists(partitionOf(key), n);
+    public List<PreferenceList> writePreferenceLists(Key key, int n) {
+        return topology.writePreferenceLists(partitionOf(key), n);
     }
 }

@@ -7,32 +7,32 @@ package coterie.replication.shard;
 public final class SendWindow {
 
     /** An eighth of the least backlog. The last record may go beyond it, so that any size moves. */
-    public static final long BYTES = 4 << 20;
+    public static final long MAX_BYTES = 4 << 20;
 
     private final int maxRecords;
-    private int records;
-    private long bytes;
+    private int recordsInFlight;
+    private long bytesInFlight;
 
     public SendWindow(int maxRecords) {
         this.maxRecords = maxRecords;
     }
 
     public boolean isFull() {
-        return records >= maxRecords || bytes >= BYTES;
+        return recordsInFlight >= maxRecords || bytesInFlight >= MAX_BYTES;
     }
 
     public boolean isEmpty() {
-        return records == 0;
+        return recordsInFlight == 0;
     }
 
     /** Counts a record until it is removed with the same bytes. */
-    public void add(long recordBytes) {
-        records++;
-        bytes += recordBytes;
+    public void acquire(long recordBytes) {
+        recordsInFlight++;
+        bytesInFlight += recordBytes;
     }
 
-    public void remove(long recordBytes) {
-        records--;
-        bytes -= recordBytes;
+    public void release(long recordBytes) {
+        recordsInFlight--;
+        bytesInFlight -= recordBytes;
     }
 }

@@ -24,56 +24,59 @@ import java.util.function.LongConsumer;
 public final class ShardContext {
 
     /** How often a cluster's first requests look whether the copies are agreed on. */
-    private static final long PAUSE_NANOS = 10_000_000L;
+    private static final long METADATA_POLL_NANOS = 10_000_000L;
 
-    private static final long AMPLE_SHARD_BYTES = 128L << 20;
-    private static final int MAX_SIZE_REDUCTION = 32;
+    private static final long SHARD_MEMORY_FOR_FULL_CACHES_BYTES = 128L << 20;
+    private static final int MAX_CACHE_SIZE_DIVISOR = 32;
 
     private final NodePort node;
     private final NodeSettings settings;
-    private final ShardParts parts;
+    private final ShardDependencies dependencies;
     private final Rings rings;
-    private final ReplicaPlacement holders;
-    private final Latencies latencies = new Latencies();
-    private final PendingCalls calls;
-    private final ActiveOperations inProgress = new ActiveOperations();
-    private final RecordMemoryUsage heldRecords;
-    private final PositionReports positions;
-    private final RequestLimiter inFlight;
-    private final WatchedClock clock;
+    private final ReplicaPlacement placement;
+    private final PeerLatencies latencies = new PeerLatencies();
+    private final PendingCalls pendingCalls;
+    private final ActiveOperations activeOperations = new ActiveOperations();
+    private final RecordMemoryUsage recordMemory;
+    private final StoragePositionReporter positionReporter;
+    private final RequestLimiter requestLimiter;
+    private final JumpDetectingClock clock;
     private final BackgroundBudget budget;
     private final Set<NodeId> disconnected = new TreeSet<>();
 
     /**
      * @param rings those that the shard's requests go by
      * @param budget the shard's own
-     * @param number the shard's, which stands in the ids of its requests
+     * @param shardIndex the shard's, which stands in the ids of its requests
      */
     public ShardContext(
             NodePort node,
             NodeSettings settings,
-            ShardParts parts,
+            ShardDependencies dependencies,
             Rings rings,
             BackgroundBudget budget,
-            int number) {
+            int shardIndex) {
         this.node = node;
         this.settings = settings;
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.rings = rings;
-        this.holders = new ReplicaPlacement(node.self(), rings);
-        this.calls = new PendingCalls(parts.environment(), latencies, number);
+        this.placement = new ReplicaPlacement(node.self(), rings);
+        this.pendingCalls = new PendingCalls(dependencies.environment(), latencies, shardIndex);
         this.budget = budget;
-        this.clock = new WatchedClock(parts.environment()::nanos, parts.environment()::wallMillis);
-        this.heldRecords = node.heldRecords(number);
-        this.positions = new PositionReports(node, parts);
-        this.inFlight = new RequestLimiter(parts, settings, budget, heldRecords, positions);
+        this.clock =
+                new JumpDetectingClock(
+                        dependencies.environment()::nanos, dependencies.environment()::wallMillis);
+        this.recordMemory = node.recordMemory(shardIndex);
+        this.positionReporter = new StoragePositionReporter(node, dependencies);
+        this.requestLimiter =
+                new RequestLimiter(dependencies, settings, budget, recordMemory, positionReporter);
     }
 
     public NodeId self() {
         return node.self();
     }
 
-    public WatchedClock clock() {
+    public JumpDetectingClock clock() {
         return clock;
     }
 
@@ -85,14 +88,14 @@ public final class ShardContext {
      * The time by which reads hide expired values. Hiding destroys nothing, so the wall clock may
      * substitute for cluster time.
      */
-    public long readMillis() {
+    public long expiryCutoffMillis() {
         long millis = node.clock().millis();
         return millis == Value.NO_TIME ? environment().wallMillis() : millis;
     }
 
     /** How long a tombstone of the key must stay for its bucket's feed, or 0 without a feed. */
     public long feedRetentionMillis(Key key) {
-        long millis = rings.bucket(key.bucket()).changesMillis();
+        long millis = rings.bucketProperties(key.bucket()).changesMillis();
         // Tombstones age by the wall clock, but cursors by cluster time.
         return millis == 0
                 ? 0
@@ -101,8 +104,8 @@ public final class ShardContext {
                         + node.clock().steppedAheadMillis();
     }
 
-    public RecordMemoryUsage heldRecords() {
-        return heldRecords;
+    public RecordMemoryUsage recordMemory() {
+        return recordMemory;
     }
 
     public NodeSettings settings() {
@@ -110,11 +113,11 @@ public final class ShardContext {
     }
 
     public Environment environment() {
-        return parts.environment();
+        return dependencies.environment();
     }
 
     public StorageEngine engine() {
-        return parts.engine();
+        return dependencies.engine();
     }
 
     /** The rings that requests go by, and what else was agreed on with them. */
@@ -128,51 +131,51 @@ public final class ShardContext {
     }
 
     /** Who holds copies, and who is to. */
-    public ReplicaPlacement holders() {
-        return holders;
+    public ReplicaPlacement placement() {
+        return placement;
     }
 
     /** The requests to other nodes that are not answered yet. */
-    public PendingCalls calls() {
-        return calls;
+    public PendingCalls pendingCalls() {
+        return pendingCalls;
     }
 
-    public Latencies latencies() {
+    public PeerLatencies latencies() {
         return latencies;
     }
 
     /** The operations that have not ended. */
-    public ActiveOperations inProgress() {
-        return inProgress;
+    public ActiveOperations activeOperations() {
+        return activeOperations;
     }
 
     /** The clients' requests that are not answered yet. */
-    public RequestLimiter inFlight() {
-        return inFlight;
+    public RequestLimiter requestLimiter() {
+        return requestLimiter;
     }
 
     public BackgroundBudget budget() {
         return budget;
     }
 
-    public void happened(Event event) {
-        parts.events().happened(event);
+    public void recordEvent(Event event) {
+        dependencies.events().recordEvent(event);
     }
 
     public void reply(NodeId to, PeerReply reply) {
-        positions.beforeReplyTo(to);
+        positionReporter.beforeReplyTo(to);
         environment().send(to, reply);
     }
 
     /** A connection to the peer stands. */
-    public void connected(NodeId peer) {
+    public void onConnected(NodeId peer) {
         disconnected.remove(peer);
     }
 
     /** The last connection to the peer is gone, and with it whatever it was asked. */
-    public void disconnected(NodeId peer) {
+    public void onDisconnected(NodeId peer) {
         disconnected.add(peer);
-        calls.lost(peer);
+        pendingCalls.onDisconnected(peer);
     }
 
     public boolean canSendTo(NodeId peer) {
@@ -180,22 +183,22 @@ public final class ShardContext {
     }
 
     /** Whether the node is connected, and the failure detector considers it alive. */
-    public boolean isReachable(NodeId other) {
-        return canSendTo(other) && node.isReachable(other);
+    public boolean isReachable(NodeId peer) {
+        return canSendTo(peer) && node.isReachable(peer);
     }
 
     /** Whether the node is reachable and has responded recently. */
-    public boolean isInReach(NodeId other) {
-        return isReachable(other) && !latencies.isSilent(other, environment().nanos());
+    public boolean isResponsive(NodeId peer) {
+        return isReachable(peer) && !latencies.isUnresponsive(peer, environment().nanos());
     }
 
     /** The nodes in the order in which a request asks them. */
-    public List<NodeId> inOrderOfAsking(List<NodeId> nodes) {
-        return latencies.inOrderOfAsking(nodes, self(), node::isReachable, environment().nanos());
+    public List<NodeId> rankByLatency(List<NodeId> nodes) {
+        return latencies.rankByLatency(nodes, self(), node::isReachable, environment().nanos());
     }
 
     /** Whether objects are kept for primaries that cannot be reached. */
-    public boolean takesHints() {
+    public boolean areHintsEnabled() {
         return settings.hints().enabled();
     }
 
@@ -209,54 +212,55 @@ public final class ShardContext {
      * request could take a minority for a majority, and a session could miss a change of n, which
      * is only remembered from then on.
      */
-    public void awaitCopies(
-            long timeoutNanos, Consumer<? super Failure> failed, LongConsumer withTimeLeft) {
-        if (rings.agreed().strong().hasCopies()) {
-            withTimeLeft.accept(timeoutNanos);
-        } else if (timeoutNanos <= PAUSE_NANOS) {
-            failed.accept(
+    public void awaitStrongReplicaCount(
+            long timeoutNanos, Consumer<? super Failure> onFailure, LongConsumer onReady) {
+        if (rings.metadata().strong().hasReplicaCount()) {
+            onReady.accept(timeoutNanos);
+        } else if (timeoutNanos <= METADATA_POLL_NANOS) {
+            onFailure.accept(
                     new Failure.NotReady(
                             "strong keys and sessions are available once the voters agree that"
                                     + " every member supports them"));
         } else {
             long deadline = environment().nanos() + timeoutNanos;
             environment()
-                    .after(
-                            PAUSE_NANOS,
+                    .schedule(
+                            METADATA_POLL_NANOS,
                             () ->
-                                    awaitCopies(
+                                    awaitStrongReplicaCount(
                                             Math.max(1, deadline - environment().nanos()),
-                                            failed,
-                                            withTimeLeft));
+                                            onFailure,
+                                            onReady));
         }
     }
 
     /** Whether the node knows by now if its directory was rolled back. */
-    public boolean knowsItsAge() {
-        return node.knowsItsAge();
+    public boolean isRollbackCheckDone() {
+        return node.isRollbackCheckDone();
     }
 
-    /** See {@link NodePort#isVouchedFor}. */
-    public boolean isVouchedFor() {
-        return node.isVouchedFor();
+    /** See {@link NodePort#isRollbackCheckConfirmed}. */
+    public boolean isRollbackCheckConfirmed() {
+        return node.isRollbackCheckConfirmed();
     }
 
     /** Has all shards of this node know the age of its oldest hint. */
-    public void tellOwnOldestHint() {
-        node.tellOwnOldestHint();
+    public void publishOldestHintAge() {
+        node.publishOldestHintAge();
     }
 
     /**
      * Has a transaction's step carried out by the shard of its key; the listener is called in this
      * one.
      */
-    public void step(StrongRequest request, Consumer<StrongOutcome> listener) {
-        node.step(request, outcome -> parts.mailbox().post(() -> listener.accept(outcome)));
+    public void executeTransactionStep(StrongRequest request, Consumer<StrongOutcome> listener) {
+        node.executeTransactionStep(
+                request, outcome -> dependencies.mailbox().post(() -> listener.accept(outcome)));
     }
 
     /** Has the node look for the id of its disk again. */
-    public void findDiskAgain() {
-        node.findDiskAgain();
+    public void reloadDiskId() {
+        node.reloadDiskId();
     }
 
     /** Has the node ask the member, which goes by a newer ring, for what is agreed on. */
@@ -266,24 +270,25 @@ public final class ShardContext {
 
     /**
      * Whether a node has rejected a request since it goes by a ring that is still to come here. The
-     * ring is fetched then, and {@link Operation#ringChanged} follows.
+     * ring is fetched then, and {@link Operation#onRingChanged} follows.
      */
-    public boolean isToCome(NodeId from, PeerReply.Refused rejected) {
-        boolean isToCome =
-                rejected.reason() == PeerReply.Reason.OTHER_EPOCH
-                        && rejected.epoch().compareTo(epoch()) > 0;
-        if (isToCome) {
+    public boolean fetchRingIfNewer(NodeId from, PeerReply.Refused rejection) {
+        boolean peerHasNewerRing =
+                rejection.reason() == PeerReply.Reason.OTHER_EPOCH
+                        && rejection.epoch().compareTo(epoch()) > 0;
+        if (peerHasNewerRing) {
             fetchRing(from);
         }
-        return isToCome;
+        return peerHasNewerRing;
     }
 
     /**
      * The size of one of this shard's caches or tables. It is reduced where many shards share a
      * small heap.
      */
-    public int scaledSize(int fullSize) {
-        double share = (double) heldRecords.bytesPerShard() / AMPLE_SHARD_BYTES;
-        return (int) (fullSize * Math.clamp(share, 1.0 / MAX_SIZE_REDUCTION, 1));
+    public int scaleToShardMemory(int fullSize) {
+        double fraction =
+                (double) recordMemory.maxBytesPerShard() / SHARD_MEMORY_FOR_FULL_CACHES_BYTES;
+        return (int) (fullSize * Math.clamp(fraction, 1.0 / MAX_CACHE_SIZE_DIVISOR, 1));
     }
 }

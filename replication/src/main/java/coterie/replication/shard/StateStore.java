@@ -12,8 +12,8 @@ public interface StateStore {
      * There is no further call before the task has run.
      *
      * @param state all of it
-     * @param durable run on the mailbox once the state is durable, and never if it cannot be made
+     * @param onDurable run on the mailbox once the state is durable, and never if it cannot be made
      *     so
      */
-    void save(byte[] state, Runnable durable);
+    void save(byte[] state, Runnable onDurable);
 }

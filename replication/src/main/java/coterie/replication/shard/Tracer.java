@@ -20,57 +20,58 @@ public interface Tracer {
 
     Tracer NONE = new Tracer() {};
 
-    default void asked(Target target, String what) {}
+    default void recordRequest(Target target, String action) {}
 
-    default void heard(NodeId node, ReplicaState state) {}
+    default void recordReply(NodeId node, ReplicaState state) {}
 
     /** Something was done about the node that has no answer, such as a hint. */
-    default void noted(NodeId node, String what) {}
+    default void recordAction(NodeId node, String action) {}
 
     /** The node that was handed the request has taken these steps. */
-    default void explained(NodeId node, List<RequestTrace.Step> steps) {}
+    default void recordRemoteSteps(NodeId node, List<RequestTrace.Step> steps) {}
 
     static Tracer of(ShardContext shard, @Nullable RequestTrace trace) {
-        return trace == null ? NONE : new Writing(shard, trace, new TreeMap<>());
+        return trace == null ? NONE : new ActiveTracer(shard, trace, new TreeMap<>());
     }
 
     /** Has a forwarded request's trace sent back ahead of its outcome. */
-    static <T> Consumer<T> sendingBack(
+    static <T> Consumer<T> withTraceReply(
             ShardContext shard,
             @Nullable RequestTrace trace,
             NodeId to,
             long id,
-            Consumer<T> answer) {
+            Consumer<T> listener) {
         return trace == null
-                ? answer
+                ? listener
                 : outcome -> {
                     shard.reply(to, new PeerReply.TraceSteps(id, shard.epoch(), trace.steps()));
-                    answer.accept(outcome);
+                    listener.accept(outcome);
                 };
     }
 
     /** The tracer of a traced request. It keeps the index of each node's open step. */
-    record Writing(ShardContext shard, RequestTrace trace, Map<NodeId, Integer> open)
+    record ActiveTracer(ShardContext shard, RequestTrace trace, Map<NodeId, Integer> openSteps)
             implements Tracer {
 
         @Override
-        public void asked(Target target, String what) {
-            String words = target.isPrimary() ? what : what + " for " + target.place();
-            open.put(
+        public void recordRequest(Target target, String action) {
+            String description =
+                    target.isPrimary() ? action : action + " for " + target.intendedPrimary();
+            openSteps.put(
                     target.node(),
                     trace.add(
                             shard.self(),
                             target.node(),
-                            words,
+                            description,
                             RequestTrace.PENDING,
                             shard.environment().nanos()));
         }
 
         @Override
-        public void heard(NodeId node, ReplicaState state) {
-            Integer step = open.remove(node);
+        public void recordReply(NodeId node, ReplicaState state) {
+            Integer step = openSteps.remove(node);
             if (step != null) {
-                trace.answered(
+                trace.recordResponse(
                         step,
                         state.name().toLowerCase(Locale.ROOT).replace('_', '-'),
                         shard.environment().nanos());
@@ -78,15 +79,15 @@ public interface Tracer {
         }
 
         @Override
-        public void noted(NodeId node, String what) {
-            trace.add(shard.self(), node, what, "", shard.environment().nanos());
+        public void recordAction(NodeId node, String action) {
+            trace.add(shard.self(), node, action, "", shard.environment().nanos());
         }
 
         @Override
-        public void explained(NodeId node, List<RequestTrace.Step> steps) {
-            Integer step = open.get(node);
+        public void recordRemoteSteps(NodeId node, List<RequestTrace.Step> steps) {
+            Integer step = openSteps.get(node);
             if (step != null) {
-                trace.addBelow(step, steps);
+                trace.addForwardedSteps(step, steps);
             }
         }
     }

@@ -28,94 +28,100 @@ import org.jspecify.annotations.Nullable;
  * before the sending method returns.
  */
 final class AcceptorPoll extends Operation<Void>
-        implements PendingCalls.Asker<RegisterReply.AcceptorResponse> {
+        implements PendingCalls.ReplyHandler<RegisterReply.AcceptorResponse> {
 
     /** Receives the acceptors' responses. */
     interface Listener {
 
-        void said(NodeId from, AcceptorReply answer);
+        void onReply(NodeId from, AcceptorReply reply);
 
-        /** Precedes {@link #said} if the replica has held the version for some time. */
-        default void aged(Version version, long nanos) {}
+        /** Precedes {@link #onReply} if the replica has held the version for some time. */
+        default void onVersionAge(Version version, long nanos) {}
 
         /** Some that were asked are late, or all have answered: it may ask others now. */
-        default void askMore() {}
+        default void onMoreRepliesNeeded() {}
 
         /** No more answers are waited for. */
-        void over();
+        void onFinished();
     }
 
-    private final StrongReplica own;
+    private final StrongReplica localReplica;
     private final Key key;
     private final Epoch epoch;
     private final Listener listener;
-    private final Map<NodeId, ReplicaState> states = new TreeMap<>();
-    private int outstanding;
+    private final Map<NodeId, ReplicaState> replicaStates = new TreeMap<>();
+    private int pendingReplies;
 
     /**
-     * @param own this node's own replica
+     * @param localReplica this node's own replica
      * @param timeoutNanos how long they are waited for
      */
     AcceptorPoll(
             ShardContext shard,
-            StrongReplica own,
+            StrongReplica localReplica,
             Key key,
             long timeoutNanos,
             @Nullable RequestTrace trace,
             Listener listener) {
-        super(shard, timeoutNanos, trace, _ -> listener.over());
-        this.own = own;
+        super(shard, timeoutNanos, trace, _ -> listener.onFinished());
+        this.localReplica = localReplica;
         this.key = key;
         this.epoch = shard.epoch();
         this.listener = listener;
     }
 
     /** Asks all replicas of a key, and tells what those have said that answer in time. */
-    static void all(
+    static void queryAll(
             ShardContext shard,
-            StrongReplica own,
+            StrongReplica localReplica,
             Key key,
             AcceptorRequest query,
-            Consumer<List<AcceptorReply>> done) {
-        List<AcceptorReply> answers = new ArrayList<>();
-        Listener gathering =
+            Consumer<List<AcceptorReply>> onReplies) {
+        List<AcceptorReply> replies = new ArrayList<>();
+        Listener collector =
                 new Listener() {
                     @Override
-                    public void said(NodeId from, AcceptorReply answer) {
-                        answers.add(answer);
+                    public void onReply(NodeId from, AcceptorReply reply) {
+                        replies.add(reply);
                     }
 
                     @Override
-                    public void over() {
-                        shard.environment().after(0, () -> done.accept(answers));
+                    public void onFinished() {
+                        shard.environment().schedule(0, () -> onReplies.accept(replies));
                     }
                 };
-        new AcceptorPoll(shard, own, key, Proposers.BACKGROUND_NANOS, null, gathering)
-                .ask(StrongPlacement.electorate(shard, key).members(), _ -> query);
+        new AcceptorPoll(
+                        shard,
+                        localReplica,
+                        key,
+                        Proposers.BACKGROUND_TIMEOUT_NANOS,
+                        null,
+                        collector)
+                .sendTo(StrongPlacement.acceptorSet(shard, key).members(), _ -> query);
     }
 
     /** What became of each request. */
-    Map<NodeId, ReplicaState> states() {
-        return states;
+    Map<NodeId, ReplicaState> replicaStates() {
+        return replicaStates;
     }
 
     /** Puts its request to each of these, none of which was asked before. */
-    void ask(List<NodeId> replicas, Function<NodeId, AcceptorRequest> requests) {
-        if (states.isEmpty()) {
+    void sendTo(List<NodeId> replicas, Function<NodeId, AcceptorRequest> requests) {
+        if (replicaStates.isEmpty()) {
             armDeadline();
         }
-        outstanding += replicas.size();
+        pendingReplies += replicas.size();
         for (NodeId replica : replicas) {
             AcceptorRequest query = requests.apply(replica);
             if (query instanceof AcceptorRequest.Accept accept) {
-                hold(accept.state().valueBytes());
+                reserveMemory(accept.state().valueBytes());
             }
-            states.put(replica, ReplicaState.PENDING);
-            tracer().asked(Target.primary(replica), nameOf(query));
+            replicaStates.put(replica, ReplicaState.PENDING);
+            tracer().recordRequest(Target.primary(replica), nameOf(query));
             if (replica.equals(shard().self())) {
-                own.answer(request(0, query), this::heardOwn);
-            } else if (!ask(replica, id -> request(id, query), this)) {
-                failed(replica, ReplicaState.UNREACHABLE);
+                localReplica.serve(newRequest(0, query), this::onLocalReply);
+            } else if (!trySend(replica, id -> newRequest(id, query), this)) {
+                onFailed(replica, ReplicaState.UNREACHABLE);
             }
         }
     }
@@ -130,105 +136,105 @@ final class AcceptorPoll extends Operation<Void>
 
     /** Lets the listener ask others after so long, unless the poll is over by then. */
     void hedgeAfter(long nanos) {
-        after(
+        schedule(
                 nanos,
                 () -> {
-                    tracer().noted(shard().self(), "hedge");
-                    listener.askMore();
+                    tracer().recordAction(shard().self(), "hedge");
+                    listener.onMoreRepliesNeeded();
                 });
     }
 
-    private RegisterRequest.Ask request(long id, AcceptorRequest query) {
-        return new RegisterRequest.Ask(id, epoch, key, query, remainingMillis());
+    private RegisterRequest.AcceptorCall newRequest(long id, AcceptorRequest query) {
+        return new RegisterRequest.AcceptorCall(id, epoch, key, query, remainingMillis());
     }
 
-    private void heardOwn(PeerReply reply) {
-        if (reply instanceof RegisterReply.AcceptorResponse said) {
-            answered(shard().self(), said);
+    private void onLocalReply(PeerReply reply) {
+        if (reply instanceof RegisterReply.AcceptorResponse response) {
+            onReply(shard().self(), response);
         } else if (reply instanceof PeerReply.Refused rejected) {
-            rejected(shard().self(), rejected);
+            onRejected(shard().self(), rejected);
         }
     }
 
     @Override
-    public void answered(NodeId from, RegisterReply.AcceptorResponse reply) {
+    public void onReply(NodeId from, RegisterReply.AcceptorResponse reply) {
         if (!reply.epoch().equals(shard().epoch())) {
-            failed(from, ReplicaState.FAILED);
-        } else if (reply.answer() instanceof AcceptorReply.Known known
-                && !tryToHold(known.state().valueBytes())) {
+            onFailed(from, ReplicaState.FAILED);
+        } else if (reply.result() instanceof AcceptorReply.CurrentState stateReply
+                && !tryReserveMemory(stateReply.state().valueBytes())) {
             // Clean-ups, repairs and archiving cannot know a register's size before they read it.
-            failed(from, ReplicaState.OVERLOADED);
+            onFailed(from, ReplicaState.OVERLOADED);
         } else if (!hasEnded()) {
-            states.put(from, stateOf(reply.answer()));
-            tracer().heard(from, stateOf(reply.answer()));
+            replicaStates.put(from, stateOf(reply.result()));
+            tracer().recordReply(from, stateOf(reply.result()));
             Version version =
-                    reply.answer() instanceof AcceptorReply.Known known
-                            ? known.state().version()
+                    reply.result() instanceof AcceptorReply.CurrentState stateReply
+                            ? stateReply.state().version()
                             : null;
             if (version != null && reply.ageNanos() > 0) {
-                listener.aged(version, reply.ageNanos());
+                listener.onVersionAge(version, reply.ageNanos());
             }
-            listener.said(from, reply.answer());
-            endIfLast();
+            listener.onReply(from, reply.result());
+            finishIfLastReply();
         }
     }
 
-    private static ReplicaState stateOf(AcceptorReply answer) {
-        return switch (answer) {
-            case AcceptorReply.Known known ->
-                    known.whole() ? ReplicaState.OK : ReplicaState.UNVERIFIED;
+    private static ReplicaState stateOf(AcceptorReply reply) {
+        return switch (reply) {
+            case AcceptorReply.CurrentState stateReply ->
+                    stateReply.isComplete() ? ReplicaState.OK : ReplicaState.UNVERIFIED;
             case AcceptorReply.Refused _ -> ReplicaState.OVERLOADED;
-            case AcceptorReply.Voted _, AcceptorReply.Holds _ -> ReplicaState.OK;
+            case AcceptorReply.Voted _, AcceptorReply.Confirmation _ -> ReplicaState.OK;
         };
     }
 
     @Override
-    public void rejected(NodeId from, PeerReply.Refused rejected) {
-        boolean _ = shard().isToCome(from, rejected);
-        failed(from, rejected.reason().state());
+    public void onRejected(NodeId from, PeerReply.Refused rejected) {
+        boolean _ = shard().fetchRingIfNewer(from, rejected);
+        onFailed(from, rejected.reason().toReplicaState());
     }
 
     @Override
-    public void failed(NodeId to, ReplicaState state) {
+    public void onFailed(NodeId to, ReplicaState state) {
         if (!hasEnded()) {
-            states.put(to, state);
-            tracer().heard(to, state);
-            endIfLast();
+            replicaStates.put(to, state);
+            tracer().recordReply(to, state);
+            finishIfLastReply();
         }
     }
 
-    private void endIfLast() {
-        if (--outstanding == 0 && !hasEnded()) {
-            listener.askMore();
+    private void finishIfLastReply() {
+        if (--pendingReplies == 0 && !hasEnded()) {
+            listener.onMoreRepliesNeeded();
         }
-        if (outstanding == 0) {
+        if (pendingReplies == 0) {
             finish(null);
         }
     }
 
     /** The remaining replicas may still vote, unless the node needs the memory of the value. */
-    void stopUnlessThereIsRoom() {
-        if (!hasRoomToLinger()) {
-            end();
+    void stopIfMemoryIsLow() {
+        if (!hasMemoryToAwaitLateReplies()) {
+            endWithoutResult();
         }
     }
 
     /** Nobody needs more answers. */
     void stop() {
-        end();
+        endWithoutResult();
     }
 
     /** Answers of two epochs make no quorum together. */
     @Override
-    protected void ringChanged() {
+    protected void onRingChanged() {
         if (!epoch.equals(shard().epoch())) {
             finish(null);
         }
     }
 
     @Override
-    protected void expired() {
-        states.replaceAll(
+    protected void onDeadline() {
+        replicaStates.replaceAll(
                 (_, state) -> state == ReplicaState.PENDING ? ReplicaState.TIMEOUT : state);
         finish(null);
     }

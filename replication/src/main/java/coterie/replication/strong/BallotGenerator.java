@@ -8,10 +8,10 @@ import java.util.random.RandomGenerator;
 final class BallotGenerator {
 
     private final RandomGenerator random;
-    private long life;
+    private long runId;
     private long round;
-    private long versions;
-    private Ballot bound = Ballot.NONE;
+    private long versionCount;
+    private Ballot highestRejectionBound = Ballot.NONE;
 
     /**
      * @param random from which the life is drawn, once there is need for it
@@ -20,31 +20,31 @@ final class BallotGenerator {
         this.random = random;
     }
 
-    private long life() {
-        if (life == 0) {
-            life = random.nextLong(1, Long.MAX_VALUE);
+    private long runId() {
+        if (runId == 0) {
+            runId = random.nextLong(1, Long.MAX_VALUE);
         }
-        return life;
+        return runId;
     }
 
     Ballot next(long epoch) {
-        return new Ballot(epoch, ++round, life());
+        return new Ballot(epoch, ++round, runId());
     }
 
     /** Somebody has promised this: what comes next is to be above. */
-    void met(Ballot ballot) {
+    void observe(Ballot ballot) {
         round = Math.max(round, ballot.round());
-        if (ballot.life() == 0 && ballot.isAbove(bound)) {
-            bound = ballot;
+        if (ballot.runId() == 0 && ballot.isAbove(highestRejectionBound)) {
+            highestRejectionBound = ballot;
         }
     }
 
     /** Whether a replica, such as a restarted one, has refused a whole range that includes it. */
     boolean isOutdated(Ballot ballot) {
-        return bound.isAbove(ballot);
+        return highestRejectionBound.isAbove(ballot);
     }
 
     Version nextVersion() {
-        return new Version(life(), ++versions);
+        return new Version(runId(), ++versionCount);
     }
 }

@@ -36,7 +36,7 @@ final class IdempotentWrite {
     private final RequestId id;
     private final long deadline;
     private final KeyProposer.Listener listener;
-    private boolean mayHaveBegun;
+    private boolean mayHaveBeenApplied;
 
     IdempotentWrite(
             ShardContext shard,
@@ -56,12 +56,12 @@ final class IdempotentWrite {
     }
 
     private static RequestId idOf(Key key, StrongRequest.Change change) {
-        ByteBuffer name = RequestId.hash(key.bucket() + "/" + change.requestId(), key.bytes());
+        ByteBuffer idHash = RequestId.hash(key.bucket() + "/" + change.requestId(), key.bytes());
         String condition =
                 switch (change.condition()) {
                     case Condition.Always _ -> "";
                     case Condition.Absent _ -> "*";
-                    case Condition.Unchanged(Version since) -> since.toString();
+                    case Condition.Unchanged(Version version) -> version.toString();
                 };
         String expiry = change.expiryAsSent().isEmpty() ? "" : " " + change.expiryAsSent();
         ByteBuffer digest =
@@ -69,7 +69,7 @@ final class IdempotentWrite {
                         ? RequestId.hash(
                                 condition + expiry + "/" + content.contentType(), content.bytes())
                         : RequestId.hash(condition, new byte[0]);
-        return new RequestId(name.getLong(), name.getLong(), digest.getLong());
+        return new RequestId(idHash.getLong(), idHash.getLong(), digest.getLong());
     }
 
     void start() {
@@ -80,58 +80,60 @@ final class IdempotentWrite {
         return Math.max(0, deadline - shard.environment().nanos());
     }
 
-    private void propose(Ballot checked) {
+    private void propose(Ballot checkedUpTo) {
         RegisterOperation write =
                 new RegisterOperation.Write(
                         proposers.nextVersion(),
                         change.condition(),
                         change.value(),
-                        request.fence(),
-                        new RegisterOperation.Once(id, checked));
-        proposers.propose(request.key(), write, remainingNanos(), this::judged);
+                        request.fencingToken(),
+                        new RegisterOperation.Idempotency(id, checkedUpTo));
+        proposers.propose(request.key(), write, remainingNanos(), this::onResult);
     }
 
-    private void judged(RegisterResult outcome, Map<NodeId, ReplicaState> states) {
-        mayHaveBegun |= outcome instanceof RegisterResult.Unknown;
-        if (outcome instanceof RegisterResult.AskArchive(Receipts seen) && remainingNanos() > 0) {
-            archive.move(request.key(), seen);
+    private void onResult(RegisterResult outcome, Map<NodeId, ReplicaState> states) {
+        mayHaveBeenApplied |= outcome instanceof RegisterResult.Unknown;
+        if (outcome instanceof RegisterResult.CheckArchive(Receipts receipts)
+                && remainingNanos() > 0) {
+            archive.archiveIfNeeded(request.key(), receipts);
             shard.environment()
-                    .after(
-                            seen.areFull() ? Math.min(PAUSE_NANOS, remainingNanos()) : 0,
-                            () -> askArchive(seen));
+                    .schedule(
+                            receipts.isFull() ? Math.min(PAUSE_NANOS, remainingNanos()) : 0,
+                            () -> checkArchive(receipts));
         } else if (outcome instanceof RegisterResult.Unknown && remainingNanos() > 0) {
-            shard.environment().after(0, this::start);
+            shard.environment().schedule(0, this::start);
         } else {
-            boolean isOpen =
+            boolean isInconclusive =
                     outcome instanceof RegisterResult.NotDone
-                            || outcome instanceof RegisterResult.NoTime
-                            || outcome instanceof RegisterResult.AskArchive;
-            listener.ended(
-                    isOpen && mayHaveBegun ? RegisterResult.Unknown.UNKNOWN : outcome, states);
+                            || outcome instanceof RegisterResult.NoClusterTime
+                            || outcome instanceof RegisterResult.CheckArchive;
+            listener.onResult(
+                    isInconclusive && mayHaveBeenApplied ? RegisterResult.Unknown.UNKNOWN : outcome,
+                    states);
         }
     }
 
-    private void askArchive(Receipts seen) {
-        Key place = archive.placeOf(request.key(), id);
+    private void checkArchive(Receipts receipts) {
+        Key archiveKey = archive.archiveKeyOf(request.key(), id);
         RegisterOperation read = new RegisterOperation.Read(null);
-        KeyProposer.Listener found =
+        KeyProposer.Listener onArchiveRead =
                 (outcome, states) -> {
-                    RegisterResult first =
+                    RegisterResult earlierResult =
                             outcome instanceof RegisterResult.Found(RegisterState state)
-                                    ? state.receipts().answerTo(id)
+                                    ? state.receipts().resultOf(id)
                                     : outcome;
-                    if (first == null) {
-                        propose(seen.latest());
+                    if (earlierResult == null) {
+                        propose(receipts.latestBallot());
                     } else {
-                        judged(first, states);
+                        onResult(earlierResult, states);
                     }
                 };
-        proposers.look(
-                place,
-                new Proposal(read, outcome -> found.ended(outcome, Map.of())),
+        proposers.tryQuorumRead(
+                archiveKey,
+                new Proposal(read, outcome -> onArchiveRead.onResult(outcome, Map.of())),
                 remainingNanos(),
                 null,
                 (_, _) -> {},
-                () -> proposers.propose(place, read, remainingNanos(), found));
+                () -> proposers.propose(archiveKey, read, remainingNanos(), onArchiveRead));
     }
 }

@@ -5,7 +5,7 @@ import coterie.replication.api.RequestTrace;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Latencies;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorReply;
 import coterie.replication.strong.register.AcceptorRequest;
@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyProposer implements Proposer.Port {
 
-    private static final Backoff RETRIES = new Backoff(2_000_000L, 256_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(2_000_000L, 256_000_000L);
 
     /** A phase may take this share of a request's time before the round begins again. */
-    private static final int TIMEOUT_SHARE = 3;
+    private static final int PHASE_TIMEOUT_DIVISOR = 3;
 
     private final ShardContext shard;
     private final StrongReplica replica;
@@ -41,22 +41,22 @@ final class KeyProposer implements Proposer.Port {
     private final Key key;
     private final Owner owner;
     private final Proposer proposer = new Proposer(this);
-    private Map<NodeId, ReplicaState> states = Map.of();
-    private long waitNanos = Latencies.MAX_SILENCE_NANOS;
-    private int attempts;
-    private int unanswered;
+    private Map<NodeId, ReplicaState> replicaStates = Map.of();
+    private long phaseTimeoutNanos = PeerLatencies.UNRESPONSIVE_AFTER_NANOS;
+    private int retryCount;
+    private int pendingProposals;
 
     /** Retains a key's proposer while it has work. */
     interface Owner {
 
         /** The key's last round had too few replicas, or a later one had enough. */
-        void waits(Key key, boolean isSo);
+        void setWaitingForQuorum(Key key, boolean isWaiting);
 
         /** What follows the key's rounds now, or null. */
         @Nullable RequestTrace traceOf(Key key);
 
         /** All proposals are answered; the next proposer of the key may go on from this. */
-        void idle(Key key, Proposer.@Nullable Chosen chosen);
+        void onIdle(Key key, Proposer.@Nullable ChosenState chosen);
     }
 
     /** Receives an operation's outcome, once. */
@@ -66,9 +66,9 @@ final class KeyProposer implements Proposer.Port {
         /**
          * The wish has this outcome.
          *
-         * @param states of the replicas in the last round
+         * @param replicaStates of the replicas in the last round
          */
-        void ended(RegisterResult outcome, Map<NodeId, ReplicaState> states);
+        void onResult(RegisterResult outcome, Map<NodeId, ReplicaState> replicaStates);
     }
 
     KeyProposer(
@@ -84,25 +84,25 @@ final class KeyProposer implements Proposer.Port {
         this.owner = owner;
     }
 
-    void resume(Proposer.Chosen chosen) {
+    void resume(Proposer.ChosenState chosen) {
         proposer.resume(chosen);
     }
 
-    void propose(RegisterOperation wish, long timeoutNanos, Listener listener) {
-        unanswered++;
-        waitNanos = Math.max(waitNanos, timeoutNanos / TIMEOUT_SHARE);
+    void propose(RegisterOperation operation, long timeoutNanos, Listener listener) {
+        pendingProposals++;
+        phaseTimeoutNanos = Math.max(phaseTimeoutNanos, timeoutNanos / PHASE_TIMEOUT_DIVISOR);
         Environment.Timer[] deadline = new Environment.Timer[1];
         Proposal proposal =
                 new Proposal(
-                        wish,
+                        operation,
                         outcome -> {
                             deadline[0].cancel();
-                            if (--unanswered == 0) {
-                                owner.idle(key, proposer.suspend());
+                            if (--pendingProposals == 0) {
+                                owner.onIdle(key, proposer.suspend());
                             }
-                            listener.ended(outcome, states);
+                            listener.onResult(outcome, replicaStates);
                         });
-        deadline[0] = shard.environment().after(timeoutNanos, () -> proposer.withdraw(proposal));
+        deadline[0] = shard.environment().schedule(timeoutNanos, () -> proposer.withdraw(proposal));
         proposer.propose(proposal);
     }
 
@@ -113,12 +113,12 @@ final class KeyProposer implements Proposer.Port {
 
     @Override
     public long clusterMillis() {
-        return shard.clusterClock().requireMillis();
+        return shard.clusterClock().trustedMillisOrRequestGrant();
     }
 
     @Override
-    public AcceptorSet electorate() {
-        return StrongPlacement.electorate(shard, key);
+    public AcceptorSet acceptors() {
+        return StrongPlacement.acceptorSet(shard, key);
     }
 
     @Override
@@ -127,33 +127,34 @@ final class KeyProposer implements Proposer.Port {
     }
 
     @Override
-    public void ask(AcceptorRequest request) {
-        shard.happened(
+    public void broadcast(AcceptorRequest request) {
+        shard.recordEvent(
                 request instanceof AcceptorRequest.Accept
                         ? Event.STRONG_ROUND
                         : Event.STRONG_PREPARE);
-        AcceptorPoll poll = new Answers(request).poll;
-        states = poll.states();
-        poll.ask(electorate().members(), _ -> request);
+        AcceptorPoll poll = new PhaseListener(request).poll;
+        replicaStates = poll.replicaStates();
+        poll.sendTo(acceptors().members(), _ -> request);
     }
 
     @Override
-    public void look(Proposal proposal) {
+    public void tryQuorumRead(Proposal proposal) {
         new StrongRead(
                         shard,
                         replica,
                         key,
                         proposal,
-                        Latencies.MAX_SILENCE_NANOS,
+                        PeerLatencies.UNRESPONSIVE_AFTER_NANOS,
                         owner.traceOf(key),
-                        () -> proposer.settle(proposal))
+                        () -> proposer.proposeWithFreshState(proposal))
                 .start();
     }
 
     @Override
-    public void recall(Consumer<@Nullable RegisterState> listener) {
-        replica.answer(
-                new RegisterRequest.Ask(0, shard.epoch(), key, AcceptorRequest.Read.READ, 0),
+    public void readLocalState(Consumer<@Nullable RegisterState> listener) {
+        replica.serve(
+                new RegisterRequest.AcceptorCall(
+                        0, shard.epoch(), key, AcceptorRequest.Read.READ, 0),
                 reply ->
                         listener.accept(
                                 reply
@@ -161,69 +162,73 @@ final class KeyProposer implements Proposer.Port {
                                                 RegisterReply.AcceptorResponse(
                                                         _,
                                                         _,
-                                                        AcceptorReply.Known known,
+                                                        AcceptorReply.CurrentState stateReply,
                                                         _)
-                                        ? known.state()
+                                        ? stateReply.state()
                                         : null));
     }
 
     /** Receives the replicas' responses to one request. */
-    private final class Answers implements AcceptorPoll.Listener {
+    private final class PhaseListener implements AcceptorPoll.Listener {
 
         private final AcceptorRequest request;
         private final AcceptorPoll poll;
-        private final long askedNanos = shard.environment().nanos();
+        private final long sentAtNanos = shard.environment().nanos();
 
-        Answers(AcceptorRequest request) {
+        PhaseListener(AcceptorRequest request) {
             this.request = request;
-            this.poll = new AcceptorPoll(shard, replica, key, waitNanos, owner.traceOf(key), this);
+            this.poll =
+                    new AcceptorPoll(
+                            shard, replica, key, phaseTimeoutNanos, owner.traceOf(key), this);
         }
 
         @Override
-        public void said(NodeId from, AcceptorReply answer) {
-            if (answer instanceof AcceptorReply.Refused(Ballot promised)) {
-                shard.happened(Event.STRONG_BALLOT_REFUSED);
-                ballots.met(promised);
+        public void onReply(NodeId from, AcceptorReply reply) {
+            if (reply instanceof AcceptorReply.Refused(Ballot promised)) {
+                shard.recordEvent(Event.STRONG_BALLOT_REFUSED);
+                ballots.observe(promised);
                 // The others get as long again, but one that stands still is not waited for.
-                beginAgainAfter(shard.environment().nanos() - askedNanos);
-            } else if (proposer.isAsking(request)) {
-                proposer.answered(from, request, answer);
-                if (attempts > 0
-                        && answer instanceof AcceptorReply.Voted
-                        && !proposer.isAsking(request)) {
-                    attempts = 0;
-                    owner.waits(key, false);
+                retryAfter(shard.environment().nanos() - sentAtNanos);
+            } else if (proposer.isAwaitingReplies(request)) {
+                proposer.onReply(from, request, reply);
+                if (retryCount > 0
+                        && reply instanceof AcceptorReply.Voted
+                        && !proposer.isAwaitingReplies(request)) {
+                    retryCount = 0;
+                    owner.setWaitingForQuorum(key, false);
                 }
-                if (!proposer.isAsking(request)) {
-                    poll.stopUnlessThereIsRoom();
+                if (!proposer.isAwaitingReplies(request)) {
+                    poll.stopIfMemoryIsLow();
                 }
             }
         }
 
         @Override
-        public void over() {
-            if (proposer.isAsking(request)) {
-                owner.waits(key, true);
-                beginAgainAfter(0);
+        public void onFinished() {
+            if (proposer.isAwaitingReplies(request)) {
+                owner.setWaitingForQuorum(key, true);
+                retryAfter(0);
             }
         }
 
-        private void beginAgainAfter(long nanos) {
-            long most = RETRIES.ceilingNanos(attempts);
+        private void retryAfter(long nanos) {
+            long maxPauseNanos = RETRY_BACKOFF.maxDelayNanos(retryCount);
             shard.environment()
-                    .after(nanos + shard.environment().random().nextLong(most), this::beginAgain);
+                    .schedule(
+                            nanos + shard.environment().random().nextLong(maxPauseNanos),
+                            this::retry);
         }
 
-        private void beginAgain() {
-            if (!proposer.isAsking(request)) {
+        private void retry() {
+            if (!proposer.isAwaitingReplies(request)) {
                 return;
             }
-            if (StrongPlacement.areFull(shard, key, states)) {
-                proposer.giveUp();
+            if (StrongPlacement.isBlockedByFullDisks(shard, key, replicaStates)) {
+                proposer.abandonRound();
             } else {
-                attempts++;
-                shard.happened(Event.STRONG_SECOND_ROUND);
-                proposer.beginAgain();
+                retryCount++;
+                shard.recordEvent(Event.STRONG_SECOND_ROUND);
+                proposer.restartRound();
             }
         }
     }

@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
 final class KeyQueues {
 
     /** After this long without its holder's release, a queue checks whether the holder is alive. */
-    private static final long CHECK_NANOS = 100_000_000L;
+    private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
 
     /** A waiter leaves the queue with this share of its time left, to report why it waited. */
-    private static final int LAST_SHARE = 10;
+    private static final int TIMEOUT_MARGIN_DIVISOR = 10;
 
     private final Environment environment;
     private final TransactionCleanup cleanup;
     private final BiConsumer<StrongRequest, Consumer<StrongOutcome>> proposer;
     private final Map<Key, Queue> queues = new HashMap<>();
-    private long arrivals;
+    private long nextSequenceNumber;
 
     KeyQueues(
             Environment environment,
@@ -44,24 +44,27 @@ final class KeyQueues {
     }
 
     private record Waiter(
-            long arrival, StrongRequest request, long deadline, Consumer<StrongOutcome> listener) {}
+            long sequenceNumber,
+            StrongRequest request,
+            long deadline,
+            Consumer<StrongOutcome> listener) {}
 
     /** Proposes the request now, or after those that already wait for its key. */
     void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
         Queue queue = queues.get(request.key());
         boolean mayWait =
                 request.action() instanceof StrongRequest.Change
-                        || (request.action() instanceof StrongRequest.Intend intend
+                        || (request.action() instanceof StrongRequest.PlaceIntent intend
                                 && intend.mayWait());
         if (!mayWait) {
             proposer.accept(request, listener);
-            if (queue != null && request.action() instanceof StrongRequest.Resolve) {
-                queue.advance(); // in the same round, so that no request can overtake
+            if (queue != null && request.action() instanceof StrongRequest.ResolveIntent) {
+                queue.proposeNextWaiters(); // in the same round, so that no request can overtake
             }
             return;
         }
         long deadline = environment.nanos() + request.timeoutNanos();
-        Waiter waiter = new Waiter(arrivals++, request, deadline, listener);
+        Waiter waiter = new Waiter(nextSequenceNumber++, request, deadline, listener);
         if (queue != null) {
             queue.add(waiter);
             return;
@@ -69,9 +72,9 @@ final class KeyQueues {
         proposer.accept(
                 request,
                 outcome -> {
-                    if (outcome instanceof Unresolved held) {
-                        queues.computeIfAbsent(request.key(), key -> new Queue(key, held))
-                                .blocked(waiter, held);
+                    if (outcome instanceof Unresolved blockedOutcome) {
+                        queues.computeIfAbsent(request.key(), key -> new Queue(key, blockedOutcome))
+                                .onBlocked(waiter, blockedOutcome);
                     } else {
                         listener.accept(outcome);
                     }
@@ -80,89 +83,97 @@ final class KeyQueues {
 
     private final class Queue {
         private final Key key;
-        private final TreeMap<Long, Parked> waiting = new TreeMap<>();
-        private Unresolved lastHolder;
-        private Environment.@Nullable Timer check;
-        private int proposed;
-        private boolean isRemovingHolder;
+        private final TreeMap<Long, QueueEntry> waiting = new TreeMap<>();
+        private Unresolved lastBlockedOutcome;
+        private Environment.@Nullable Timer checkTimer;
+        private int proposalsInFlight;
+        private boolean isCleanupRunning;
 
-        private record Parked(Waiter waiter, Environment.Timer timeout) {}
+        private record QueueEntry(Waiter waiter, Environment.Timer timeout) {}
 
-        Queue(Key key, Unresolved holder) {
+        Queue(Key key, Unresolved blockedOutcome) {
             this.key = key;
-            this.lastHolder = holder;
+            this.lastBlockedOutcome = blockedOutcome;
         }
 
         void add(Waiter waiter) {
-            long left = waiter.deadline() - environment.nanos();
-            long nanos = Math.max(0, left - waiter.request().timeoutNanos() / LAST_SHARE);
-            Runnable leave =
+            long remainingNanos = waiter.deadline() - environment.nanos();
+            long nanos =
+                    Math.max(
+                            0,
+                            remainingNanos
+                                    - waiter.request().timeoutNanos() / TIMEOUT_MARGIN_DIVISOR);
+            Runnable onTimeout =
                     () -> {
-                        waiting.remove(waiter.arrival());
-                        waiter.listener().accept(lastHolder);
+                        waiting.remove(waiter.sequenceNumber());
+                        waiter.listener().accept(lastBlockedOutcome);
                     };
-            waiting.put(waiter.arrival(), new Parked(waiter, environment.after(nanos, leave)));
+            waiting.put(
+                    waiter.sequenceNumber(),
+                    new QueueEntry(waiter, environment.schedule(nanos, onTimeout)));
         }
 
         /** One task for the whole queue waits for the holder, and aborts it if it has died. */
-        void blocked(Waiter waiter, Unresolved holder) {
-            lastHolder = holder;
+        void onBlocked(Waiter waiter, Unresolved blockedOutcome) {
+            lastBlockedOutcome = blockedOutcome;
             add(waiter);
-            checkLater();
-            if (!isRemovingHolder) {
-                isRemovingHolder = true;
-                cleanup.sweep(key, holder.state(), () -> isRemovingHolder = false);
+            scheduleCheck();
+            if (!isCleanupRunning) {
+                isCleanupRunning = true;
+                cleanup.cleanUpRegister(
+                        key, blockedOutcome.state(), () -> isCleanupRunning = false);
             }
         }
 
-        private void checkLater() {
+        private void scheduleCheck() {
             cancelCheck();
-            check = environment.after(CHECK_NANOS, this::advance);
+            checkTimer = environment.schedule(CHECK_INTERVAL_NANOS, this::proposeNextWaiters);
         }
 
         private void cancelCheck() {
-            if (check != null) {
-                check.cancel();
-                check = null;
+            if (checkTimer != null) {
+                checkTimer.cancel();
+                checkTimer = null;
             }
         }
 
         /** Proposes the waiters up to the first that will hold the key. */
-        void advance() {
-            if (proposed > 0) {
-                checkLater();
+        void proposeNextWaiters() {
+            if (proposalsInFlight > 0) {
+                scheduleCheck();
                 return;
             }
             cancelCheck();
             if (waiting.isEmpty()) {
                 queues.remove(key, this);
             }
-            boolean holds = false;
-            while (!holds && !waiting.isEmpty()) {
-                Parked next = waiting.pollFirstEntry().getValue();
+            boolean acquiresKey = false;
+            while (!acquiresKey && !waiting.isEmpty()) {
+                QueueEntry next = waiting.pollFirstEntry().getValue();
                 next.timeout().cancel();
                 Waiter waiter = next.waiter();
-                holds = waiter.request().action() instanceof StrongRequest.Intend;
-                proposed++;
-                long left = Math.max(1, waiter.deadline() - environment.nanos());
+                acquiresKey = waiter.request().action() instanceof StrongRequest.PlaceIntent;
+                proposalsInFlight++;
+                long remainingNanos = Math.max(1, waiter.deadline() - environment.nanos());
                 proposer.accept(
-                        waiter.request().within(left), outcome -> answered(waiter, outcome));
+                        waiter.request().withTimeout(remainingNanos),
+                        outcome -> onOutcome(waiter, outcome));
             }
         }
 
-        private void answered(Waiter waiter, StrongOutcome outcome) {
-            proposed--;
-            if (outcome instanceof Unresolved holder) {
-                blocked(waiter, holder);
+        private void onOutcome(Waiter waiter, StrongOutcome outcome) {
+            proposalsInFlight--;
+            if (outcome instanceof Unresolved blockedOutcome) {
+                onBlocked(waiter, blockedOutcome);
                 return;
             }
-            checkLater();
-            boolean holds =
-                    waiter.request().action() instanceof StrongRequest.Intend
+            scheduleCheck();
+            boolean acquiresKey =
+                    waiter.request().action() instanceof StrongRequest.PlaceIntent
                             && outcome instanceof StrongOutcome.Changed;
-            if (!holds) {
+            if (!acquiresKey) {
                 // The proposer is in the middle of a step.
-                environment.after(0, this::advance);
+                environment.schedule(0, this::proposeNextWaiters);
             }
             waiter.listener().accept(outcome);
         }

@@ -7,11 +7,11 @@ import coterie.ring.PartitionId;
 interface MaintenanceListener {
 
     /** The key's register has changed, so the next sweep has to examine it. */
-    void changed(PartitionId partition, Key key);
+    void onRegisterChanged(PartitionId partition, Key key);
 
     /** A replica of the key is damaged, or has not voted for what it holds. */
-    void repair(Key key);
+    void scheduleRepair(Key key);
 
     /** The node turned out to take no part in the partition, perhaps since its own cell is lost. */
-    void checkOwnCell(PartitionId partition);
+    void checkPartitionRow(PartitionId partition);
 }

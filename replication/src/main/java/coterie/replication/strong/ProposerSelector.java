@@ -31,13 +31,17 @@ final class ProposerSelector {
     /** The key's reachable primaries, in the order in which they are tried. */
     Deque<NodeId> candidates(Key key) {
         Deque<NodeId> candidates =
-                new ArrayDeque<>(StrongPlacement.electorate(shard, key).lists().getFirst());
-        candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isInReach(node));
+                new ArrayDeque<>(
+                        StrongPlacement.acceptorSet(shard, key).primariesByRing().getFirst());
+        candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isResponsive(node));
         if (!avoidedUntilNanos.isEmpty()) {
-            avoidedUntilNanos.values().removeIf(until -> shard.environment().nanos() - until >= 0);
-            List<NodeId> last = candidates.stream().filter(avoidedUntilNanos::containsKey).toList();
-            candidates.removeAll(last);
-            candidates.addAll(last);
+            avoidedUntilNanos
+                    .values()
+                    .removeIf(untilNanos -> shard.environment().nanos() - untilNanos >= 0);
+            List<NodeId> avoided =
+                    candidates.stream().filter(avoidedUntilNanos::containsKey).toList();
+            candidates.removeAll(avoided);
+            candidates.addAll(avoided);
         }
         return candidates;
     }

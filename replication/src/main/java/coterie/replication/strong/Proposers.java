@@ -5,7 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.shard.Latencies;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
@@ -33,25 +33,25 @@ import org.jspecify.annotations.Nullable;
 final class Proposers implements KeyProposer.Owner {
 
     /** How long a step may take for which no client waits. */
-    static final long BACKGROUND_NANOS = 5_000_000_000L;
+    static final long BACKGROUND_TIMEOUT_NANOS = 5_000_000_000L;
 
     /** The timeout of a background request to one replica. */
-    static final long CALL_NANOS = 10_000_000_000L;
+    static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
 
     /** What the suspended proposers may weigh: enough for about 45,000 keys. */
-    private static final int SUSPENDED_BYTES = 16 << 20;
+    private static final int MAX_SUSPENDED_BYTES = 16 << 20;
 
     /** About what an entry of the cache takes beside the bytes of its key and its state. */
-    private static final int ENTRY_BYTES = 224;
+    private static final int ENTRY_OVERHEAD_BYTES = 224;
 
     private final ShardContext shard;
     private final StrongReplica replica;
     private final BallotGenerator ballots;
-    private final Map<Key, KeyProposer> busy = new HashMap<>();
-    private final Set<Key> waiting = new HashSet<>();
+    private final Map<Key, KeyProposer> active = new HashMap<>();
+    private final Set<Key> waitingForQuorum = new HashSet<>();
     private final Map<Key, RequestTrace> traces = new HashMap<>();
-    private final Output encoded = new Output();
-    private volatile int waitingKeys;
+    private final Output encodeBuffer = new Output();
+    private volatile int waitingKeyCount;
 
     /** What spares a key's next round its first phase, as bytes because they take half the room. */
     private final Cache<Key, byte[]> suspended;
@@ -62,9 +62,9 @@ final class Proposers implements KeyProposer.Owner {
         this.suspended =
                 Caffeine.newBuilder()
                         .executor(Runnable::run)
-                        .maximumWeight(shard.scaledSize(SUSPENDED_BYTES))
+                        .maximumWeight(shard.scaleToShardMemory(MAX_SUSPENDED_BYTES))
                         .weigher((Key key, byte[] chosen) ->
-                                ENTRY_BYTES + key.bytes().length + chosen.length)
+                                ENTRY_OVERHEAD_BYTES + key.bytes().length + chosen.length)
                         .build();
         this.ballots = new BallotGenerator(shard.environment().random());
     }
@@ -75,27 +75,31 @@ final class Proposers implements KeyProposer.Owner {
 
     /** Has the wish carried out in a round of this node's. */
     void propose(
-            Key key, RegisterOperation wish, long timeoutNanos, KeyProposer.Listener listener) {
-        busy.computeIfAbsent(key, this::resumed).propose(wish, timeoutNanos, listener);
+            Key key,
+            RegisterOperation operation,
+            long timeoutNanos,
+            KeyProposer.Listener listener) {
+        active.computeIfAbsent(key, this::createProposer)
+                .propose(operation, timeoutNanos, listener);
     }
 
     /** Answers a proposal without a round where that can be; see {@link StrongRead}. */
-    void look(
+    void tryQuorumRead(
             Key key,
             Proposal proposal,
             long timeoutNanos,
             @Nullable RequestTrace trace,
-            ObjLongConsumer<Version> ages,
-            Runnable unsettled) {
+            ObjLongConsumer<Version> onVersionAge,
+            Runnable onRoundNeeded) {
         new StrongRead(
                         shard,
                         replica,
                         key,
                         proposal,
-                        Latencies.waitNanos(timeoutNanos),
+                        PeerLatencies.fallbackDelayNanos(timeoutNanos),
                         trace,
-                        unsettled)
-                .tellingAges(ages)
+                        onRoundNeeded)
+                .withAgeListener(onVersionAge)
                 .start();
     }
 
@@ -103,7 +107,7 @@ final class Proposers implements KeyProposer.Owner {
      * Has the request's trace follow its key's rounds until the answer. Requests share rounds, and
      * the first has them.
      */
-    Consumer<StrongOutcome> traced(StrongRequest request, Consumer<StrongOutcome> listener) {
+    Consumer<StrongOutcome> attachTrace(StrongRequest request, Consumer<StrongOutcome> listener) {
         RequestTrace trace = request.trace();
         if (trace == null || traces.putIfAbsent(request.key(), trace) != null) {
             return listener;
@@ -123,13 +127,13 @@ final class Proposers implements KeyProposer.Owner {
      * Another node proposes for the key, so the cached ballot is void. Later ballots exceed that
      * node's, and so also the floor that a purge of its tombstone leaves for the whole partition.
      */
-    void observe(Key key, AcceptorRequest.Accept accept) {
+    void onCompetingAccept(Key key, AcceptorRequest.Accept accept) {
         suspended.invalidate(key);
-        ballots.met(accept.next());
+        ballots.observe(accept.nextBallot());
     }
 
-    /** The cached ballot is used once: the key is busy until {@link #idle} replaces the entry. */
-    private KeyProposer resumed(Key key) {
+    /** The cached ballot is used once: the key is busy until {@link #onIdle} replaces the entry. */
+    private KeyProposer createProposer(Key key) {
         KeyProposer proposer = new KeyProposer(shard, replica, ballots, key, this);
         byte[] chosen = suspended.getIfPresent(key);
         if (chosen != null) {
@@ -137,7 +141,7 @@ final class Proposers implements KeyProposer.Owner {
                 Input in = new Input(chosen);
                 Ballot next = RegisterCodec.decodeBallot(in);
                 if (!ballots.isOutdated(next)) {
-                    proposer.resume(new Proposer.Chosen(next, RegisterCodec.decodeState(in)));
+                    proposer.resume(new Proposer.ChosenState(next, RegisterCodec.decodeState(in)));
                 }
             } catch (MalformedException e) {
                 throw new IllegalStateException("bytes that this shard wrote itself", e);
@@ -147,9 +151,9 @@ final class Proposers implements KeyProposer.Owner {
     }
 
     @Override
-    public void idle(Key key, Proposer.@Nullable Chosen chosen) {
-        busy.remove(key);
-        waits(key, false);
+    public void onIdle(Key key, Proposer.@Nullable ChosenState chosen) {
+        active.remove(key);
+        setWaitingForQuorum(key, false);
         if (chosen == null) {
             suspended.invalidate(key);
         } else {
@@ -158,27 +162,27 @@ final class Proposers implements KeyProposer.Owner {
     }
 
     /** Writes over the key's entry if it can, since a new one is more work for the collector. */
-    private void suspend(Key key, Proposer.Chosen chosen) {
-        encoded.clear();
-        RegisterCodec.encode(encoded, chosen.next());
-        RegisterCodec.encode(encoded, chosen.state());
-        byte[] before = suspended.policy().getIfPresentQuietly(key);
-        if (before != null && before.length == encoded.size()) {
-            System.arraycopy(encoded.array(), 0, before, 0, before.length);
+    private void suspend(Key key, Proposer.ChosenState chosen) {
+        encodeBuffer.clear();
+        RegisterCodec.encode(encodeBuffer, chosen.nextBallot());
+        RegisterCodec.encode(encodeBuffer, chosen.state());
+        byte[] cached = suspended.policy().getIfPresentQuietly(key);
+        if (cached != null && cached.length == encodeBuffer.size()) {
+            System.arraycopy(encodeBuffer.array(), 0, cached, 0, cached.length);
         } else {
-            suspended.put(key, encoded.toBytes());
+            suspended.put(key, encodeBuffer.toBytes());
         }
     }
 
     @Override
-    public void waits(Key key, boolean isSo) {
-        if (isSo ? waiting.add(key) : waiting.remove(key)) {
-            waitingKeys = waiting.size();
+    public void setWaitingForQuorum(Key key, boolean isWaiting) {
+        if (isWaiting ? waitingForQuorum.add(key) : waitingForQuorum.remove(key)) {
+            waitingKeyCount = waitingForQuorum.size();
         }
     }
 
     /** How many keys have a request whose last round had too few replicas; from any thread. */
-    int waitingKeys() {
-        return waitingKeys;
+    int waitingKeyCount() {
+        return waitingKeyCount;
     }
 }

@@ -24,13 +24,13 @@ import java.util.function.UnaryOperator;
 final class ReceiptArchive {
 
     /** The receipts of so many keys are on their way here at once. */
-    private static final int MAX_KEYS = 16;
+    private static final int MAX_CONCURRENT_KEYS = 16;
 
-    private static final String BUCKET = Key.OWN_BUCKET + "receipts";
+    private static final String BUCKET = Key.INTERNAL_BUCKET_PREFIX + "receipts";
 
     private final ShardContext shard;
     private final Proposers proposers;
-    private final Set<Key> moving = new HashSet<>();
+    private final Set<Key> inProgress = new HashSet<>();
 
     ReceiptArchive(ShardContext shard, Proposers proposers) {
         this.shard = shard;
@@ -38,51 +38,61 @@ final class ReceiptArchive {
     }
 
     /** Where a receipt is archived: in its key's partition, so that the same replicas hold both. */
-    Key placeOf(Key key, RequestId id) {
+    Key archiveKeyOf(Key key, RequestId id) {
         PartitionId partition = shard.rings().partitionOf(key);
         for (int salt = 0; ; salt++) {
-            ByteBuffer name = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES);
-            Key place =
-                    Key.of(BUCKET, name.putLong(id.high()).putLong(id.low()).putInt(salt).array());
-            if (shard.rings().partitionOf(place).equals(partition)) {
-                return place;
+            ByteBuffer keyBytes = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES);
+            Key archiveKey =
+                    Key.of(
+                            BUCKET,
+                            keyBytes.putLong(id.idHashHigh())
+                                    .putLong(id.idHashLow())
+                                    .putInt(salt)
+                                    .array());
+            if (shard.rings().partitionOf(archiveKey).equals(partition)) {
+                return archiveKey;
             }
         }
     }
 
     /** Archives the receipts if they are due, and only then takes them out of their register. */
-    void move(Key key, Receipts seen) {
-        if (!seen.areDue() || moving.size() == MAX_KEYS || !moving.add(key)) {
+    void archiveIfNeeded(Key key, Receipts receipts) {
+        if (!receipts.shouldArchive()
+                || inProgress.size() == MAX_CONCURRENT_KEYS
+                || !inProgress.add(key)) {
             return;
         }
-        List<Boolean> stored = new ArrayList<>();
-        for (Receipts.Receipt receipt : seen.kept()) {
+        List<Boolean> results = new ArrayList<>();
+        for (Receipts.Receipt receipt : receipts.entries()) {
             rewrite(
-                    placeOf(key, receipt.id()),
+                    archiveKeyOf(key, receipt.id()),
                     _ -> new Receipts(List.of(receipt), Ballot.NONE),
                     isStored -> {
-                        stored.add(isStored);
-                        if (stored.size() == seen.kept().size()) {
-                            takeOut(key, seen, !stored.contains(false));
+                        results.add(isStored);
+                        if (results.size() == receipts.entries().size()) {
+                            removeFromRegister(key, receipts, !results.contains(false));
                         }
                     });
         }
     }
 
-    private void takeOut(Key key, Receipts seen, boolean areAllStored) {
+    private void removeFromRegister(Key key, Receipts receipts, boolean areAllStored) {
         if (areAllStored) {
-            shard.happened(Event.STRONG_RECEIPTS_ARCHIVED);
-            rewrite(key, now -> now.archivedUpTo(seen.latest()), _ -> moving.remove(key));
+            shard.recordEvent(Event.STRONG_RECEIPTS_ARCHIVED);
+            rewrite(
+                    key,
+                    current -> current.withArchivedUpTo(receipts.latestBallot()),
+                    _ -> inProgress.remove(key));
         } else {
-            moving.remove(key);
+            inProgress.remove(key);
         }
     }
 
-    private void rewrite(Key key, UnaryOperator<Receipts> change, Consumer<Boolean> done) {
+    private void rewrite(Key key, UnaryOperator<Receipts> change, Consumer<Boolean> onResult) {
         proposers.propose(
                 key,
                 new RegisterOperation.Rewrite(change),
-                Proposers.BACKGROUND_NANOS,
-                (outcome, _) -> done.accept(outcome instanceof RegisterResult.Written));
+                Proposers.BACKGROUND_TIMEOUT_NANOS,
+                (outcome, _) -> onResult.accept(outcome instanceof RegisterResult.Written));
     }
 }

@@ -1,22 +1,22 @@
 package coterie.replication.strong;
 
 import coterie.replication.shard.Backoff;
-import coterie.replication.shard.Call;
+import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorSet;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.RegisterReply;
-import coterie.replication.transport.message.RegisterReply.Registers.Held;
+import coterie.replication.transport.message.RegisterReply.Registers.RegisterCopy;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
-import coterie.storage.Cells;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterRows;
+import coterie.storage.RegisterUpdateListener;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -39,48 +39,49 @@ import org.jspecify.annotations.Nullable;
  */
 final class RegisterCatchUp {
 
-    private static final Backoff RETRIES = new Backoff(40_000_000L, 2_560_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(40_000_000L, 2_560_000_000L);
 
     private final ShardContext shard;
     private final PartitionId partition;
-    private final boolean isWhole;
+    private final boolean isAlreadyComplete;
     private final Epoch epoch;
-    private final CellAcceptors acceptors;
-    private final Consumer<PartitionState> learned;
+    private final StoredAcceptors acceptors;
+    private final Consumer<PartitionState> onComplete;
 
     /** Those that have not told all yet, the next one first; a node reads itself to find damage. */
     private final Deque<NodeId> sources = new ArrayDeque<>();
 
     /** Those of them that have said that they do not know it all. */
-    private final Set<NodeId> lacking = new TreeSet<>();
+    private final Set<NodeId> incompleteSources = new TreeSet<>();
 
-    private final Map<NodeId, Key> positions = new TreeMap<>();
-    private int needed;
+    private final Map<NodeId, Key> resumeKeys = new TreeMap<>();
+    private int sourcesNeeded;
     private int failures;
-    private boolean salvages;
+    private boolean isSalvaging;
 
     /**
-     * @param isWhole whether this node is so already, and learns only for the list to come
-     * @param learned hears of the partition once it is whole on disk
+     * @param isAlreadyComplete whether this node is so already, and learns only for the list to
+     *     come
+     * @param onComplete hears of the partition once it is whole on disk
      */
     RegisterCatchUp(
             ShardContext shard,
             PartitionId partition,
-            boolean isWhole,
-            Consumer<PartitionState> learned) {
+            boolean isAlreadyComplete,
+            Consumer<PartitionState> onComplete) {
         this.shard = shard;
         this.partition = partition;
-        this.isWhole = isWhole;
+        this.isAlreadyComplete = isAlreadyComplete;
         this.epoch = shard.epoch();
-        this.acceptors = CellAcceptors.now(shard);
-        this.learned = learned;
-        AcceptorSet electorate = StrongPlacement.electorate(shard, partition);
-        this.needed = electorate.sources();
-        for (NodeId member : shard.inOrderOfAsking(electorate.lists().getFirst())) {
-            if (shard.rings().agreed().strong().disks().containsKey(member)) {
+        this.acceptors = StoredAcceptors.forCurrentEpoch(shard);
+        this.onComplete = onComplete;
+        AcceptorSet acceptorSet = StrongPlacement.acceptorSet(shard, partition);
+        this.sourcesNeeded = acceptorSet.requiredCatchUpSources();
+        for (NodeId member : shard.rankByLatency(acceptorSet.primariesByRing().getFirst())) {
+            if (shard.rings().metadata().strong().disks().containsKey(member)) {
                 sources.add(member);
             } else {
-                needed--; // it has never voted, so it has nothing to tell
+                sourcesNeeded--; // it has never voted, so it has nothing to tell
             }
         }
     }
@@ -90,123 +91,135 @@ final class RegisterCatchUp {
     }
 
     /** Whether too few replicas are left that may know it all. */
-    boolean isLost() {
-        return !salvages && sources.size() - lacking.size() < needed;
+    boolean hasTooFewSources() {
+        return !isSalvaging && sources.size() - incompleteSources.size() < sourcesNeeded;
     }
 
     /**
      * Takes in one page, or notes that all is learned.
      *
-     * @param next hears how long to wait before the next step
+     * @param scheduleNextStep hears how long to wait before the next step
      */
-    void step(LongConsumer next) {
-        if (!StrongPlacement.mayTakePart(shard)) {
+    void step(LongConsumer scheduleNextStep) {
+        if (!StrongPlacement.canParticipate(shard)) {
             // The directory may turn out to be an old copy, and all that it learned would be void.
-            shard.environment().after(0, () -> pause(next));
+            shard.environment().schedule(0, () -> backOff(scheduleNextStep));
             return;
         }
-        if (isLost() && StrongPlacement.isLossAccepted(shard)) {
-            salvages = true;
-            sources.removeIf(member -> StrongPlacement.isGivenUp(shard, member));
-            needed = sources.size();
+        if (hasTooFewSources() && StrongPlacement.isLossAccepted(shard)) {
+            isSalvaging = true;
+            sources.removeIf(member -> StrongPlacement.isRemoved(shard, member));
+            sourcesNeeded = sources.size();
         }
-        if (needed <= 0) {
-            complete(next);
+        if (sourcesNeeded <= 0) {
+            markComplete(scheduleNextStep);
             return;
         }
         NodeId source = sources.getFirst();
-        new Call(shard, source, Proposers.CALL_NANOS)
-                .ifInReach()
+        new PeerCall(shard, source, Proposers.CALL_TIMEOUT_NANOS)
+                .onlyIfResponsive()
                 .send(
                         id ->
                                 new RegisterRequest.Fetch(
-                                        id, epoch, partition, positions.get(source), salvages),
-                        page -> heard(source, page, next),
-                        failure -> tryNext(source, failure.rejection(), next));
+                                        id, epoch, partition, resumeKeys.get(source), isSalvaging),
+                        page -> onPage(source, page, scheduleNextStep),
+                        failure -> tryNextSource(source, failure.rejection(), scheduleNextStep));
     }
 
-    private void heard(NodeId source, RegisterReply.Registers page, LongConsumer next) {
+    private void onPage(
+            NodeId source, RegisterReply.Registers page, LongConsumer scheduleNextStep) {
         if (page.epoch().equals(epoch)) {
-            lacking.remove(source);
-            takeIn(source, page, next);
+            incompleteSources.remove(source);
+            storePage(source, page, scheduleNextStep);
         } else {
-            tryNext(source, null, next);
+            tryNextSource(source, null, scheduleNextStep);
         }
     }
 
-    private void tryNext(NodeId source, PeerReply.@Nullable Refused rejection, LongConsumer next) {
+    private void tryNextSource(
+            NodeId source, PeerReply.@Nullable Refused rejection, LongConsumer scheduleNextStep) {
         if (rejection != null
                 ? rejection.reason() == Reason.STORAGE_FAILED
-                : StrongPlacement.isGivenUp(shard, source)) {
-            lacking.add(source);
+                : StrongPlacement.isRemoved(shard, source)) {
+            incompleteSources.add(source);
         }
         sources.add(sources.remove());
-        pause(next);
+        backOff(scheduleNextStep);
     }
 
-    private void pause(LongConsumer next) {
-        next.accept(RETRIES.nanos(failures++, shard.environment().random()));
+    private void backOff(LongConsumer scheduleNextStep) {
+        scheduleNextStep.accept(
+                RETRY_BACKOFF.jitteredDelayNanos(failures++, shard.environment().random()));
     }
 
-    private void takeIn(NodeId source, RegisterReply.Registers page, LongConsumer next) {
-        List<Held> registers =
+    private void storePage(
+            NodeId source, RegisterReply.Registers page, LongConsumer scheduleNextStep) {
+        List<RegisterCopy> registers =
                 page.registers().stream()
-                        .filter(held -> shard.rings().partitionOf(held.key()).equals(partition))
+                        .filter(entry -> shard.rings().partitionOf(entry.key()).equals(partition))
                         .toList();
         long bytes =
                 registers.stream()
-                        .mapToLong(held ->
-                                (long) RegisterCell.OVERHEAD_BYTES
-                                        + held.copy().state().valueBytes())
+                        .mapToLong(entry ->
+                                (long) StoredRegister.OVERHEAD_BYTES
+                                        + entry.copy().state().valueBytes())
                         .sum();
         // A whole replica has nearly all of it, and the change may be what frees its full disk.
-        CellUpdate<Boolean> copies =
-                CellUpdate.of(
+        RegisterRowUpdate<Boolean> update =
+                RegisterRowUpdate.of(
                         bytes,
-                        isWhole,
-                        cells -> registers.stream().allMatch(held -> hear(cells, held)));
-        Consumer<Boolean> taken =
-                isTaken -> {
-                    if (isTaken) {
+                        isAlreadyComplete,
+                        rows -> registers.stream().allMatch(entry -> storeCopy(rows, entry)));
+        Consumer<Boolean> onStored =
+                isStored -> {
+                    if (isStored) {
                         continueAfter(source, page.resumeAfter());
-                        next.accept(shard.budget().spend(bytes));
+                        scheduleNextStep.accept(shard.budget().spend(bytes));
                     } else {
-                        pause(next);
+                        backOff(scheduleNextStep);
                     }
                 };
-        shard.engine().change(partition, copies, CellListener.of(taken, () -> pause(next)));
+        shard.engine()
+                .updateRegisters(
+                        partition,
+                        update,
+                        RegisterUpdateListener.of(onStored, () -> backOff(scheduleNextStep)));
     }
 
-    private boolean hear(Cells cells, Held held) {
+    private boolean storeCopy(RegisterRows rows, RegisterCopy entry) {
         return acceptors
-                .change(cells, held.key(), acceptor -> Optional.of(acceptor.answer(held.copy())))
+                .update(rows, entry.key(), acceptor -> Optional.of(acceptor.handle(entry.copy())))
                 .isPresent();
     }
 
-    private void continueAfter(NodeId source, @Nullable Key last) {
+    private void continueAfter(NodeId source, @Nullable Key lastKey) {
         failures = 0;
-        if (last == null) {
+        if (lastKey == null) {
             sources.remove(source);
-            needed--;
+            sourcesNeeded--;
         } else {
-            positions.put(source, last);
+            resumeKeys.put(source, lastKey);
         }
     }
 
-    private void complete(LongConsumer next) {
-        CellUpdate<Optional<PartitionState>> update =
-                CellUpdate.of(cells -> {
-                    Optional<PartitionState> whole =
-                            Optional.ofNullable(acceptors.partition(cells.own()))
-                                    .map(PartitionState::completed);
-                    whole.ifPresent(state -> PartitionCell.put(cells, state));
-                    return whole;
+    private void markComplete(LongConsumer scheduleNextStep) {
+        RegisterRowUpdate<Optional<PartitionState>> update =
+                RegisterRowUpdate.of(rows -> {
+                    Optional<PartitionState> completedState =
+                            Optional.ofNullable(acceptors.partitionState(rows.partitionRow()))
+                                    .map(PartitionState::asComplete);
+                    completedState.ifPresent(state -> StoredPartition.storeState(rows, state));
+                    return completedState;
                 });
-        Consumer<Optional<PartitionState>> durable =
-                whole -> {
-                    whole.ifPresent(learned);
-                    pause(next);
+        Consumer<Optional<PartitionState>> onDurable =
+                completedState -> {
+                    completedState.ifPresent(onComplete);
+                    backOff(scheduleNextStep);
                 };
-        shard.engine().change(partition, update, CellListener.of(durable, () -> pause(next)));
+        shard.engine()
+                .updateRegisters(
+                        partition,
+                        update,
+                        RegisterUpdateListener.of(onDurable, () -> backOff(scheduleNextStep)));
     }
 }

@@ -8,10 +8,10 @@ import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.PartitionState;
 import coterie.ring.Key;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
-import coterie.storage.Cells;
 import coterie.storage.ExpiryScan;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterRows;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -29,56 +29,61 @@ record RegisterExpiry(
         BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader)
         implements ExpiryLoop.Handler {
     @Override
-    public void free(List<ExpiryScan.Entry> rows, long untilMillis, Runnable done) {
-        int[] left = {rows.size()};
-        Runnable one =
+    public void free(List<ExpiryScan.Entry> entries, long untilMillis, Runnable onDone) {
+        int[] remaining = {entries.size()};
+        Runnable onEntryDone =
                 () -> {
-                    if (--left[0] == 0) {
-                        done.run();
+                    if (--remaining[0] == 0) {
+                        onDone.run();
                     }
                 };
-        rows.forEach(row -> ifStillDue(row, () -> read(row, one), one));
+        entries.forEach(entry -> ifStillStored(entry, () -> read(entry, onEntryDone), onEntryDone));
     }
 
-    private void read(ExpiryScan.Entry row, Runnable done) {
-        Key key = row.key();
+    private void read(ExpiryScan.Entry entry, Runnable onDone) {
+        Key key = entry.key();
         reader.accept(
-                new StrongRequest(key, StrongRequest.Read.READ, null, Proposers.BACKGROUND_NANOS),
+                new StrongRequest(
+                        key, StrongRequest.Read.READ, null, Proposers.BACKGROUND_TIMEOUT_NANOS),
                 outcome -> {
                     switch (outcome) {
-                        case Failure _ -> done.run();
-                        case StrongOutcome.Unresolved held ->
-                                repair.cleanUp(key, held.state(), done);
+                        case Failure _ -> onDone.run();
+                        case StrongOutcome.Unresolved unresolved ->
+                                repair.cleanUpTransaction(key, unresolved.state(), onDone);
                         case StrongOutcome _ -> {
                             if (outcome instanceof StrongOutcome.Absent) {
-                                shard.happened(Event.REGISTER_EXPIRED);
+                                shard.recordEvent(Event.REGISTER_EXPIRED);
                             }
                             // This replica may have missed the delete, or hold a value that was
                             // never chosen.
-                            ifStillDue(row, () -> repair.repair(key, _ -> done.run()), done);
+                            ifStillStored(
+                                    entry, () -> repair.repair(key, _ -> onDone.run()), onDone);
                         }
                     }
                 });
     }
 
-    private void ifStillDue(ExpiryScan.Entry row, Runnable due, Runnable otherwise) {
-        CellAcceptors acceptors = CellAcceptors.now(shard);
-        Key key = row.key();
+    private void ifStillStored(ExpiryScan.Entry entry, Runnable action, Runnable otherwise) {
+        StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
+        Key key = entry.key();
         shard.engine()
-                .change(
+                .updateRegisters(
                         shard.rings().partitionOf(key),
-                        CellUpdate.of(cells -> check(acceptors, cells, row)),
-                        CellListener.of(isDue -> (isDue ? due : otherwise).run(), otherwise));
+                        RegisterRowUpdate.of(rows -> validateIndexEntry(acceptors, rows, entry)),
+                        RegisterUpdateListener.of(
+                                isStored -> (isStored ? action : otherwise).run(), otherwise));
     }
 
     /** Whether the row stands for a value of this replica. A stale row is removed. */
-    private static boolean check(CellAcceptors acceptors, Cells cells, ExpiryScan.Entry row) {
-        RegisterCell cell = RegisterCell.of(cells.get(row.key()));
-        if (cell == null || cell.register().state().expiresAtMillis() != row.expiresAtMillis()) {
-            cells.moveExpiry(row.key(), row.expiresAtMillis(), Value.NEVER);
+    private static boolean validateIndexEntry(
+            StoredAcceptors acceptors, RegisterRows rows, ExpiryScan.Entry entry) {
+        StoredRegister stored = StoredRegister.decode(rows.get(entry.key()));
+        if (stored == null
+                || stored.register().state().expiresAtMillis() != entry.expiresAtMillis()) {
+            rows.moveExpiry(entry.key(), entry.expiresAtMillis(), Value.NEVER);
             return false;
         }
-        PartitionState partition = acceptors.partition(cells.own());
-        return partition != null && cell.isOf(partition);
+        PartitionState partition = acceptors.partitionState(rows.partitionRow());
+        return partition != null && stored.isCurrentIn(partition);
     }
 }

@@ -12,8 +12,8 @@ import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -31,13 +31,13 @@ import java.util.function.UnaryOperator;
 final class RegisterRepair {
 
     /** So many keys that requests came across are repaired at once; a sweep finds the others. */
-    private static final int MAX_KEYS = 16;
+    private static final int MAX_CONCURRENT_KEYS = 16;
 
     /** A damaged replica rejects the first round, which tells how high the next one has to be. */
     private static final int MAX_ROUNDS = 4;
 
     /** How long the replicas beyond a majority are given to vote. */
-    private static final long VOTE_NANOS = 50_000_000L;
+    private static final long LATE_VOTE_WAIT_NANOS = 50_000_000L;
 
     private final ShardContext shard;
     private final StrongReplica replica;
@@ -57,10 +57,10 @@ final class RegisterRepair {
     }
 
     /** Repairs the key within the background's budget, if there is room. */
-    void soon(Key key) {
-        if (inProgress.size() < MAX_KEYS && inProgress.add(key)) {
+    void schedule(Key key) {
+        if (inProgress.size() < MAX_CONCURRENT_KEYS && inProgress.add(key)) {
             shard.environment()
-                    .after(
+                    .schedule(
                             shard.budget().spendOnWrite(0),
                             () -> repair(key, _ -> inProgress.remove(key)));
         }
@@ -69,70 +69,76 @@ final class RegisterRepair {
     /**
      * Repairs the key now.
      *
-     * @param done hears whether all replicas that answer have voted for it
+     * @param onDone hears whether all replicas that answer have voted for it
      */
-    void repair(Key key, Consumer<Boolean> done) {
-        ask(
+    void repair(Key key, Consumer<Boolean> onDone) {
+        readReplicas(
                 key,
-                AcceptorRequest.Read.OUTLINE,
-                known -> {
+                AcceptorRequest.Read.WITHOUT_VALUE,
+                replies -> {
                     Ballot newest =
-                            newest(known).map(AcceptorReply.Known::ballot).orElse(Ballot.NONE);
-                    judge(key, newest, known, 0, done);
+                            newest(replies)
+                                    .map(AcceptorReply.CurrentState::ballot)
+                                    .orElse(Ballot.NONE);
+                    repairUntilConsistent(key, newest, replies, 0, onDone);
                 });
     }
 
-    private void judge(
+    private void repairUntilConsistent(
             Key key,
             Ballot newest,
-            List<AcceptorReply.Known> known,
+            List<AcceptorReply.CurrentState> replies,
             int rounds,
-            Consumer<Boolean> done) {
-        boolean isIntact =
-                !known.isEmpty()
-                        && known.stream()
-                                .allMatch(one -> one.voted() && !newest.isAbove(one.ballot()));
-        boolean isPossible =
-                known.stream().filter(AcceptorReply.Known::whole).count()
-                        >= StrongPlacement.electorate(shard, key).majority();
-        if (isIntact && rounds > 0) {
-            shard.happened(Event.STRONG_KEY_REPAIRED);
+            Consumer<Boolean> onDone) {
+        boolean isConsistent =
+                !replies.isEmpty()
+                        && replies.stream()
+                                .allMatch(
+                                        reply -> reply.voted() && !newest.isAbove(reply.ballot()));
+        boolean hasCompleteMajority =
+                replies.stream().filter(AcceptorReply.CurrentState::isComplete).count()
+                        >= StrongPlacement.acceptorSet(shard, key).majority();
+        if (isConsistent && rounds > 0) {
+            shard.recordEvent(Event.STRONG_KEY_REPAIRED);
         }
-        if (isIntact || !isPossible || rounds == MAX_ROUNDS) {
-            done.accept(isIntact);
+        if (isConsistent || !hasCompleteMajority || rounds == MAX_ROUNDS) {
+            onDone.accept(isConsistent);
             return;
         }
-        Runnable lookAgain =
+        Runnable recheck =
                 () ->
-                        ask(
+                        readReplicas(
                                 key,
-                                AcceptorRequest.Read.OUTLINE,
-                                now -> judge(key, newest, now, rounds + 1, done));
+                                AcceptorRequest.Read.WITHOUT_VALUE,
+                                newReplies ->
+                                        repairUntilConsistent(
+                                                key, newest, newReplies, rounds + 1, onDone));
         proposers.propose(
                 key,
                 new RegisterOperation.Rewrite(UnaryOperator.identity()),
-                Proposers.BACKGROUND_NANOS,
-                (_, _) -> shard.environment().after(VOTE_NANOS, lookAgain));
+                Proposers.BACKGROUND_TIMEOUT_NANOS,
+                (_, _) -> shard.environment().schedule(LATE_VOTE_WAIT_NANOS, recheck));
     }
 
     /**
      * Lets this node's damaged register go on from the newest that any replica holds, since an
      * operator has accepted the loss.
      */
-    void salvage(Key key, Consumer<Boolean> done) {
-        CellAcceptors acceptors = CellAcceptors.now(shard);
-        AcceptorSet electorate = StrongPlacement.electorate(shard, key);
-        ask(
+    void salvage(Key key, Consumer<Boolean> onDone) {
+        StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
+        AcceptorSet acceptorSet = StrongPlacement.acceptorSet(shard, key);
+        readReplicas(
                 key,
                 AcceptorRequest.Read.READ,
-                known -> {
-                    long whole = known.stream().filter(AcceptorReply.Known::whole).count();
-                    if (known.size() < electorate.members().size()
-                            || whole >= electorate.majority()) {
-                        repair(key, done);
+                replies -> {
+                    long completeReplicas =
+                            replies.stream().filter(AcceptorReply.CurrentState::isComplete).count();
+                    if (replies.size() < acceptorSet.members().size()
+                            || completeReplicas >= acceptorSet.majority()) {
+                        repair(key, onDone);
                         return;
                     }
-                    AcceptorReply.Known newest = newest(known).orElseThrow();
+                    AcceptorReply.CurrentState newest = newest(replies).orElseThrow();
                     Function<Acceptor, Optional<Boolean>> step =
                             acceptor -> {
                                 acceptor.salvage(
@@ -140,63 +146,65 @@ final class RegisterRepair {
                                 return Optional.of(true);
                             };
                     shard.engine()
-                            .change(
+                            .updateRegisters(
                                     shard.rings().partitionOf(key),
-                                    CellUpdate.of(
+                                    RegisterRowUpdate.of(
                                             newest.state().valueBytes(),
                                             false,
-                                            cells ->
-                                                    acceptors.change(cells, key, step).isPresent()),
-                                    CellListener.of(done, () -> done.accept(false)));
+                                            rows -> acceptors.update(rows, key, step).isPresent()),
+                                    RegisterUpdateListener.of(onDone, () -> onDone.accept(false)));
                 });
     }
 
-    private static Optional<AcceptorReply.Known> newest(List<AcceptorReply.Known> known) {
-        return known.stream().max(Comparator.comparing(AcceptorReply.Known::ballot));
+    private static Optional<AcceptorReply.CurrentState> newest(
+            List<AcceptorReply.CurrentState> replies) {
+        return replies.stream().max(Comparator.comparing(AcceptorReply.CurrentState::ballot));
     }
 
-    private void ask(Key key, AcceptorRequest request, Consumer<List<AcceptorReply.Known>> heard) {
-        AcceptorPoll.all(
+    private void readReplicas(
+            Key key, AcceptorRequest request, Consumer<List<AcceptorReply.CurrentState>> listener) {
+        AcceptorPoll.queryAll(
                 shard,
                 replica,
                 key,
                 request,
-                answers ->
-                        heard.accept(
-                                answers.stream()
-                                        .filter(AcceptorReply.Known.class::isInstance)
-                                        .map(AcceptorReply.Known.class::cast)
+                replies ->
+                        listener.accept(
+                                replies.stream()
+                                        .filter(AcceptorReply.CurrentState.class::isInstance)
+                                        .map(AcceptorReply.CurrentState.class::cast)
                                         .toList()));
     }
 
     /** Removes a tombstone for which all replicas of a settled ring have voted in this ballot. */
-    void collect(Key key, Ballot ballot, Runnable done) {
+    void purgeTombstone(Key key, Ballot ballot, Runnable onDone) {
         Epoch epoch = shard.epoch();
-        int all = StrongPlacement.electorate(shard, key).members().size();
-        AcceptorPoll.all(
+        int replicaCount = StrongPlacement.acceptorSet(shard, key).members().size();
+        AcceptorPoll.queryAll(
                 shard,
                 replica,
                 key,
-                new AcceptorRequest.Hold(ballot),
-                answers -> {
-                    if (Collections.frequency(answers, new AcceptorReply.Holds(true)) == all
+                new AcceptorRequest.CheckTombstone(ballot),
+                replies -> {
+                    if (Collections.frequency(replies, new AcceptorReply.Confirmation(true))
+                                    == replicaCount
                             && epoch.equals(shard.epoch())
-                            && StrongPlacement.isSettled(shard)) {
-                        shard.happened(Event.STRONG_TOMBSTONE_COLLECTED);
-                        AcceptorPoll.all(
+                            && StrongPlacement.isRingSettled(shard)) {
+                        shard.recordEvent(Event.STRONG_TOMBSTONE_PURGED);
+                        AcceptorPoll.queryAll(
                                 shard,
                                 replica,
                                 key,
-                                new AcceptorRequest.Drop(ballot),
-                                _ -> done.run());
+                                new AcceptorRequest.PurgeTombstone(ballot),
+                                _ -> onDone.run());
                     } else {
-                        done.run();
+                        onDone.run();
                     }
                 });
     }
 
     /** Removes what a transaction has left in the register. */
-    void cleanUp(Key key, RegisterState state, Runnable done) {
-        cleanup.sweep(key, state, done);
+    void cleanUpTransaction(Key key, RegisterState state, Runnable onDone) {
+        cleanup.cleanUpRegister(key, state, onDone);
     }
 }

@@ -34,7 +34,7 @@ import java.util.function.ObjLongConsumer;
 final class StrongCoordinator {
 
     /** A read looks twice before it asks for a round, since a write may have been on its way. */
-    private static final int LOOKS = 2;
+    private static final int MAX_READ_ATTEMPTS = 2;
 
     private final ShardContext shard;
     private final Proposers proposers;
@@ -49,33 +49,34 @@ final class StrongCoordinator {
         this.shard = shard;
         this.proposers = proposers;
         this.archive = new ReceiptArchive(shard, proposers);
-        this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeHere);
+        this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeLocally);
         this.selector = new ProposerSelector(shard);
         this.forwarded = new ForwardedRequests(shard);
     }
 
     /** Carries out a client's request. */
-    void request(StrongRequest request, Consumer<StrongOutcome> client) {
+    void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
         if (request.isRead()) {
-            int looks = request.fence() == null ? LOOKS : 1;
+            int readAttempts = request.fencingToken() == null ? MAX_READ_ATTEMPTS : 1;
             if (LockName.isLock(request.key())) {
-                readWithAge(request, looks, client);
+                readWithAge(request, readAttempts, listener);
             } else {
-                read(request, looks, (_, _) -> {}, client);
+                read(request, readAttempts, (_, _) -> {}, listener);
             }
         } else {
-            propose(request, client);
+            propose(request, listener);
         }
     }
 
-    private void readWithAge(StrongRequest request, int looks, Consumer<StrongOutcome> client) {
+    private void readWithAge(
+            StrongRequest request, int readAttempts, Consumer<StrongOutcome> listener) {
         Map<Version, Long> ages = new HashMap<>();
         read(
                 request,
-                looks,
+                readAttempts,
                 (version, nanos) -> ages.merge(version, nanos, Math::max),
                 outcome ->
-                        client.accept(
+                        listener.accept(
                                 outcome instanceof StrongOutcome.Found found
                                         ? new StrongOutcome.Found(
                                                 found.version(),
@@ -89,33 +90,38 @@ final class StrongCoordinator {
      */
     private void read(
             StrongRequest request,
-            int looks,
-            ObjLongConsumer<Version> ages,
+            int readAttempts,
+            ObjLongConsumer<Version> onVersionAge,
             Consumer<StrongOutcome> listener) {
-        if (looks == 0) {
-            shard.happened(Event.STRONG_READ_PROPOSED);
+        if (readAttempts == 0) {
+            shard.recordEvent(Event.STRONG_READ_PROPOSED);
             propose(request, listener);
             return;
         }
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         Proposal proposal =
                 new Proposal(
-                        new RegisterOperation.Read(request.fence()),
+                        new RegisterOperation.Read(request.fencingToken()),
                         outcome -> {
-                            if (outcome instanceof RegisterResult.NoTime) {
+                            if (outcome instanceof RegisterResult.NoClusterTime) {
                                 selector.avoid(shard.self());
-                                propose(until(deadline, request), listener);
+                                propose(withDeadline(deadline, request), listener);
                             } else {
-                                listener.accept(told(request, outcome, Map.of()));
+                                listener.accept(toOutcome(request, outcome, Map.of()));
                             }
                         });
-        proposers.look(
+        proposers.tryQuorumRead(
                 request.key(),
                 proposal,
                 request.timeoutNanos(),
                 request.trace(),
-                ages,
-                () -> read(until(deadline, request), looks - 1, ages, listener));
+                onVersionAge,
+                () ->
+                        read(
+                                withDeadline(deadline, request),
+                                readAttempts - 1,
+                                onVersionAge,
+                                listener));
     }
 
     private void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
@@ -132,7 +138,7 @@ final class StrongCoordinator {
                         selector.avoid(candidates.remove());
                         new StrongForwardOperation(
                                         shard,
-                                        until(deadline, request),
+                                        withDeadline(deadline, request),
                                         selector,
                                         candidates,
                                         listener)
@@ -143,69 +149,85 @@ final class StrongCoordinator {
                 });
     }
 
-    private StrongRequest until(long deadline, StrongRequest request) {
-        return request.within(Math.max(1, deadline - shard.environment().nanos()));
+    private StrongRequest withDeadline(long deadline, StrongRequest request) {
+        return request.withTimeout(Math.max(1, deadline - shard.environment().nanos()));
     }
 
     /** Proposes what another node was asked. A read may be answered twice, a change may not. */
-    void handedOver(NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> answer) {
+    void onForwardedRequest(
+            NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> onReply) {
         if (request.action() instanceof StrongRequest.Read
                 || request.action() instanceof StrongRequest.Inspect) {
-            take(from, request, answer);
+            executeForwarded(from, request, onReply);
         } else {
-            forwarded.once(from, request.id(), first -> take(from, request, first), answer);
+            forwarded.executeOnce(
+                    from,
+                    request.id(),
+                    onFirstReply -> executeForwarded(from, request, onFirstReply),
+                    onReply);
         }
     }
 
-    private void take(NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> answer) {
+    private void executeForwarded(
+            NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> onReply) {
         if (!request.epoch().equals(shard.epoch())) {
-            answer.accept(
+            onReply.accept(
                     new PeerReply.Refused(
                             request.id(), shard.epoch(), PeerReply.Reason.OTHER_EPOCH));
             return;
         }
-        if (!shard.rings().agreed().strong().hasCopies()) {
-            answer.accept(
+        if (!shard.rings().metadata().strong().hasReplicaCount()) {
+            onReply.accept(
                     new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.NOT_READY));
             return;
         }
-        Consumer<StrongOutcome> asker =
+        Consumer<StrongOutcome> onOutcome =
                 outcome ->
-                        answer.accept(
+                        onReply.accept(
                                 new RegisterReply.ProposeReply(
                                         request.id(), shard.epoch(), outcome));
-        if (shard.inFlight().admit(asker)) {
+        if (shard.requestLimiter().admitOrReject(onOutcome)) {
             long timeoutNanos = request.timeoutMillis() * 1_000_000L;
             RequestTrace trace = request.isTraced() ? new RequestTrace() : null;
             queues.propose(
                     new StrongRequest(
-                            request.key(), request.action(), request.fence(), timeoutNanos, trace),
-                    Tracer.sendingBack(
-                            shard, trace, from, request.id(), shard.inFlight().counted(asker)));
+                            request.key(),
+                            request.action(),
+                            request.fencingToken(),
+                            timeoutNanos,
+                            trace),
+                    Tracer.withTraceReply(
+                            shard,
+                            trace,
+                            from,
+                            request.id(),
+                            shard.requestLimiter().releaseOnCompletion(onOutcome)));
         }
     }
 
-    private void proposeHere(StrongRequest request, Consumer<StrongOutcome> asker) {
-        Consumer<StrongOutcome> listener = proposers.traced(request, asker);
-        KeyProposer.Listener telling =
-                (outcome, states) -> listener.accept(told(request, outcome, states));
-        cleanup.proposed(request);
+    private void proposeLocally(StrongRequest request, Consumer<StrongOutcome> onOutcome) {
+        Consumer<StrongOutcome> listener = proposers.attachTrace(request, onOutcome);
+        KeyProposer.Listener onResult =
+                (outcome, states) -> listener.accept(toOutcome(request, outcome, states));
+        cleanup.onProposed(request);
         if (request.action() instanceof StrongRequest.Change change && change.requestId() != null) {
-            new IdempotentWrite(shard, proposers, archive, request, change, telling).start();
+            new IdempotentWrite(shard, proposers, archive, request, change, onResult).start();
         } else {
             proposers.propose(
                     request.key(),
-                    request.wish(proposers::nextVersion),
+                    request.toOperation(proposers::nextVersion),
                     request.timeoutNanos(),
-                    telling);
+                    onResult);
         }
     }
 
-    private StrongOutcome told(
+    private StrongOutcome toOutcome(
             StrongRequest request, RegisterResult outcome, Map<NodeId, ReplicaState> states) {
-        return request.answer(
+        return request.toOutcome(
                 outcome,
                 shard.epoch(),
-                left -> StrongPlacement.notMet(shard, request.key(), states, left));
+                failureOutcome ->
+                        StrongPlacement.quorumFailure(
+                                shard, request.key(), states, failureOutcome));
     }
 }

@@ -25,21 +25,21 @@ import java.util.function.Consumer;
  * apply it twice.
  */
 final class StrongForwardOperation extends Operation<StrongOutcome>
-        implements PendingCalls.Asker<RegisterReply.ProposeReply> {
+        implements PendingCalls.ReplyHandler<RegisterReply.ProposeReply> {
 
     /** How long it waits once all candidates were tried. */
     private static final long PAUSE_NANOS = 20_000_000L;
 
     /** How long a probe is waited for: so often as long as the node usually takes. */
-    private static final int TIMEOUT_FACTOR = 4;
+    private static final int PROBE_TIMEOUT_FACTOR = 4;
 
-    private static final long MIN_TIMEOUT_NANOS = 100_000_000L;
+    private static final long MIN_PROBE_TIMEOUT_NANOS = 100_000_000L;
 
     /** After so long a node that has a repeatable request is asked whether it is still there. */
-    private static final long WATCH_NANOS = 250_000_000L;
+    private static final long PROBE_INTERVAL_NANOS = 250_000_000L;
 
     /** The proposer gives up earlier by this share of the time, so that its answer arrives. */
-    private static final int RESPONSE_SHARE = 20;
+    private static final int RESPONSE_MARGIN_DIVISOR = 20;
 
     private final StrongRequest request;
     private final ProposerSelector selector;
@@ -47,7 +47,7 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
     private final Map<NodeId, ReplicaState> states = new TreeMap<>();
 
     /** How many nodes were handed the request and have neither answered nor rejected. */
-    private int holders;
+    private int unansweredForwards;
 
     /** How many nodes were given up, which voids their timers. */
     private int attempt;
@@ -73,49 +73,56 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
         NodeId next = candidates.poll();
         if (next == null) {
             candidates.addAll(selector.candidates(request.key()));
-            after(PAUSE_NANOS, this::tryNext);
-        } else if (shard().latencies().wasJustHeard(next, shard().environment().nanos())) {
-            handTo(next);
+            schedule(PAUSE_NANOS, this::tryNext);
+        } else if (shard().latencies().hasRepliedRecently(next, shard().environment().nanos())) {
+            forwardTo(next);
         } else {
-            ifUp(next, () -> handTo(next));
+            probeThenRun(next, () -> forwardTo(next));
         }
     }
 
-    private void handTo(NodeId node) {
-        if (!ask(node, this::request, this)) {
-            lose(node, ReplicaState.UNREACHABLE);
+    private void forwardTo(NodeId node) {
+        if (!trySend(node, this::newRequest, this)) {
+            abandonCandidate(node, ReplicaState.UNREACHABLE);
             return;
         }
-        holders++;
-        tracer().asked(Target.primary(node), "propose");
+        unansweredForwards++;
+        tracer().recordRequest(Target.primary(node), "propose");
         states.put(node, ReplicaState.TIMEOUT);
-        shard().happened(Event.WRITE_FORWARDED);
-        if (request.isRepeatable()) {
-            watch(node);
+        shard().recordEvent(Event.WRITE_FORWARDED);
+        if (request.isIdempotent()) {
+            probePeriodically(node);
         }
     }
 
-    private void watch(NodeId node) {
-        after(WATCH_NANOS, ofThisAttempt(() -> ifUp(node, () -> watch(node))));
+    private void probePeriodically(NodeId node) {
+        schedule(
+                PROBE_INTERVAL_NANOS,
+                ifStillCurrentAttempt(() -> probeThenRun(node, () -> probePeriodically(node))));
     }
 
     /** Probes a node, because a request to a frozen one would wait until its deadline. */
-    private void ifUp(NodeId node, Runnable next) {
-        Runnable lost = ofThisAttempt(() -> lose(node, ReplicaState.UNREACHABLE));
+    private void probeThenRun(NodeId node, Runnable task) {
+        Runnable onUnreachable =
+                ifStillCurrentAttempt(() -> abandonCandidate(node, ReplicaState.UNREACHABLE));
         // The timeout grows with each attempt, or a distant node would never be found.
-        long usual = TIMEOUT_FACTOR * shard().latencies().hedgeAfterNanos(node);
-        Environment.Timer timeout = after(Math.max(MIN_TIMEOUT_NANOS * (attempt + 1), usual), lost);
-        Runnable found = ofThisAttempt(next);
+        long adaptiveTimeoutNanos =
+                PROBE_TIMEOUT_FACTOR * shard().latencies().hedgeAfterNanos(node);
+        Environment.Timer timeout =
+                schedule(
+                        Math.max(MIN_PROBE_TIMEOUT_NANOS * (attempt + 1), adaptiveTimeoutNanos),
+                        onUnreachable);
+        Runnable onReachable = ifStillCurrentAttempt(task);
         probe(
                 node,
                 request.key(),
                 isUp -> {
                     timeout.cancel();
-                    (isUp ? found : lost).run();
+                    (isUp ? onReachable : onUnreachable).run();
                 });
     }
 
-    private Runnable ofThisAttempt(Runnable task) {
+    private Runnable ifStillCurrentAttempt(Runnable task) {
         int current = attempt;
         return () -> {
             if (current == attempt && !hasEnded()) {
@@ -124,25 +131,25 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
         };
     }
 
-    private RegisterRequest.Propose request(long id) {
+    private RegisterRequest.Propose newRequest(long id) {
         int millis = remainingMillis();
         return new RegisterRequest.Propose(
                 id,
                 shard().epoch(),
                 request.key(),
                 request.action(),
-                request.fence(),
-                millis - millis / RESPONSE_SHARE,
+                request.fencingToken(),
+                millis - millis / RESPONSE_MARGIN_DIVISOR,
                 request.trace() != null);
     }
 
-    private void lose(NodeId node, ReplicaState state) {
-        tracer().heard(node, state);
+    private void abandonCandidate(NodeId node, ReplicaState state) {
+        tracer().recordReply(node, state);
         attempt++;
-        forgetRequests();
+        abandonRequests();
         states.put(node, state);
-        if (holders > 0 && !request.isRepeatable()) {
-            finish(notMet());
+        if (unansweredForwards > 0 && !request.isIdempotent()) {
+            finish(quorumFailure());
         } else {
             tryNext();
         }
@@ -150,45 +157,48 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
 
     /** That this proposer did nothing says nothing of one that was given up before. */
     @Override
-    public void answered(NodeId from, RegisterReply.ProposeReply reply) {
-        holders--;
+    public void onReply(NodeId from, RegisterReply.ProposeReply reply) {
+        unansweredForwards--;
         if (reply.outcome() instanceof Failure.NotReady && !candidates.isEmpty()) {
             selector.avoid(from);
-            lose(from, ReplicaState.NOT_READY);
+            abandonCandidate(from, ReplicaState.NOT_READY);
             return;
         }
-        tracer().heard(from, ReplicaState.OK);
-        finish(reply.outcome() instanceof Failure && mayHaveBegun() ? notMet() : reply.outcome());
+        tracer().recordReply(from, ReplicaState.OK);
+        finish(
+                reply.outcome() instanceof Failure && mayHaveBeenApplied()
+                        ? quorumFailure()
+                        : reply.outcome());
     }
 
     /** Nothing was begun there. */
     @Override
-    public void rejected(NodeId from, PeerReply.Refused rejected) {
-        holders--;
-        boolean _ = shard().isToCome(from, rejected);
-        lose(from, rejected.reason().state());
+    public void onRejected(NodeId from, PeerReply.Refused rejected) {
+        unansweredForwards--;
+        boolean _ = shard().fetchRingIfNewer(from, rejected);
+        abandonCandidate(from, rejected.reason().toReplicaState());
     }
 
     @Override
-    public void failed(NodeId to, ReplicaState state) {
-        lose(to, state);
+    public void onFailed(NodeId to, ReplicaState state) {
+        abandonCandidate(to, state);
     }
 
     @Override
-    protected void expired() {
-        shard().happened(Event.REQUEST_TIMED_OUT);
-        finish(notMet());
+    protected void onDeadline() {
+        shard().recordEvent(Event.REQUEST_TIMED_OUT);
+        finish(quorumFailure());
     }
 
-    private boolean mayHaveBegun() {
-        return holders > 0 && !request.isRead();
+    private boolean mayHaveBeenApplied() {
+        return unansweredForwards > 0 && !request.isRead();
     }
 
-    private Failure notMet() {
-        return StrongPlacement.notMet(
+    private Failure quorumFailure() {
+        return StrongPlacement.quorumFailure(
                 shard(),
                 request.key(),
                 states,
-                mayHaveBegun() ? Failure.Outcome.UNKNOWN : Failure.Outcome.NOTHING_DONE);
+                mayHaveBeenApplied() ? Failure.Outcome.UNKNOWN : Failure.Outcome.NOTHING_DONE);
     }
 }

@@ -5,13 +5,13 @@ import coterie.replication.membership.metadata.StrongKeyMetadata;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.PartitionState;
-import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Cell;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +33,11 @@ final class StrongPartitions {
     private static final long RETRY_NANOS = 100_000_000L;
 
     /** So many partitions fetch a page at once. */
-    private static final int MAX_FETCHING = 4;
+    private static final int MAX_CONCURRENT_FETCHES = 4;
 
     private final ShardContext shard;
     private final List<PartitionId> partitions;
-    private final Consumer<PartitionId> ready;
+    private final Consumer<PartitionId> onReady;
 
     /**
      * As they are on disk, where that is at the shard's epoch; their ballots may be out of date.
@@ -45,210 +45,222 @@ final class StrongPartitions {
     private final Map<PartitionId, PartitionState> states = new TreeMap<>();
 
     /** Of which all is known that was chosen before the change in progress. */
-    private final Set<PartitionId> learned = new TreeSet<>();
+    private final Set<PartitionId> caughtUp = new TreeSet<>();
 
-    private final Set<PartitionId> toLearn = new TreeSet<>();
-    private final Set<PartitionId> lost = new TreeSet<>();
+    private final Set<PartitionId> pendingCatchUp = new TreeSet<>();
+    private final Set<PartitionId> lackingSources = new TreeSet<>();
 
     /** Cleared with each epoch and each disk, which also voids the disk updates in progress. */
     private final JobQueue<RegisterCatchUp, Long> jobs;
 
-    private @Nullable Epoch lastChanging;
+    private @Nullable Epoch ringChangeEpoch;
     private @Nullable RegisteredDisk disk;
-    private boolean hasTakenDisk;
-    private volatile int left;
-    private volatile int lostPartitions;
+    private boolean hasDiskId;
+    private volatile int pendingCount;
+    private volatile int unrecoverableCount;
 
     /**
      * @param partitions those of the shard
-     * @param ready hears of each once it is at the epoch, with nothing to learn
+     * @param onReady hears of each once it is at the epoch, with nothing to learn
      */
     StrongPartitions(
-            ShardContext shard, List<PartitionId> partitions, Consumer<PartitionId> ready) {
+            ShardContext shard, List<PartitionId> partitions, Consumer<PartitionId> onReady) {
         this.shard = shard;
         this.partitions = partitions;
-        this.ready = ready;
+        this.onReady = onReady;
         this.jobs =
                 new JobQueue<>(
                         shard.environment(),
-                        MAX_FETCHING,
-                        (learning, next) -> learning.step(next::accept),
-                        this::stepped);
-        this.left = shard.rings().agreed().strong().areInUse() ? partitions.size() : 0;
+                        MAX_CONCURRENT_FETCHES,
+                        (catchUp, next) -> catchUp.step(next::accept),
+                        this::onCatchUpStep);
+        this.pendingCount = shard.rings().metadata().strong().isInUse() ? partitions.size() : 0;
     }
 
-    /** See {@link StrongShard#takeDisk}. */
-    void takeDisk(long id, boolean isAnother, Consumer<Set<Long>> durable) {
-        hasTakenDisk = false;
-        come();
+    /** See {@link StrongShard#assignDiskId}. */
+    void assignDiskId(long id, boolean replaceExisting, Consumer<Set<Long>> onDurable) {
+        hasDiskId = false;
+        advanceAllPartitions();
         List<Long> ids = new ArrayList<>();
         for (PartitionId partition : partitions) {
-            takeDisk(
+            assignDiskId(
                     partition,
-                    CellUpdate.of(cells -> PartitionCell.takeDisk(cells, id, isAnother)),
-                    taken -> {
-                        ids.add(taken);
+                    RegisterRowUpdate.of(
+                            rows -> StoredPartition.assignDiskId(rows, id, replaceExisting)),
+                    assignedId -> {
+                        ids.add(assignedId);
                         if (ids.size() == partitions.size()) {
-                            hasTakenDisk = true;
-                            come();
-                            durable.accept(new TreeSet<>(ids));
+                            hasDiskId = true;
+                            advanceAllPartitions();
+                            onDurable.accept(new TreeSet<>(ids));
                         }
                     });
         }
         if (partitions.isEmpty()) {
-            durable.accept(Set.of());
+            onDurable.accept(Set.of());
         }
     }
 
-    private void takeDisk(PartitionId partition, CellUpdate<Long> update, Consumer<Long> durable) {
-        Runnable again = () -> takeDisk(partition, update, durable);
+    private void assignDiskId(
+            PartitionId partition, RegisterRowUpdate<Long> update, Consumer<Long> onDurable) {
+        Runnable retry = () -> assignDiskId(partition, update, onDurable);
         shard.engine()
-                .change(
+                .updateRegisters(
                         partition,
                         update,
-                        CellListener.of(
-                                durable, () -> shard.environment().after(RETRY_NANOS, again)));
+                        RegisterUpdateListener.of(
+                                onDurable, () -> shard.environment().schedule(RETRY_NANOS, retry)));
     }
 
     /** Looks whether the partition's own cell can still be read; its loss is that of the disk. */
-    void checkOwnCell(PartitionId partition) {
+    void checkPartitionRow(PartitionId partition) {
         if (states.containsKey(partition)) {
-            Consumer<Boolean> found =
-                    jobs.untilCleared(isIntact -> {
+            Consumer<Boolean> onChecked =
+                    jobs.ignoreAfterClear(isIntact -> {
                         if (!isIntact) {
-                            lostOwnCell();
+                            onPartitionRowLost();
                         }
                     });
             shard.engine()
-                    .change(
+                    .updateRegisters(
                             partition,
-                            CellUpdate.of(cells -> cells.own() instanceof Cell.Holds),
-                            CellListener.of(found, () -> {}));
+                            RegisterRowUpdate.of(
+                                    rows -> rows.partitionRow() instanceof RegisterRow.Present),
+                            RegisterUpdateListener.of(onChecked, () -> {}));
         }
     }
 
-    private void lostOwnCell() {
-        if (hasTakenDisk) {
-            hasTakenDisk = false;
-            shard.findDiskAgain();
+    private void onPartitionRowLost() {
+        if (hasDiskId) {
+            hasDiskId = false;
+            shard.reloadDiskId();
         }
     }
 
     /** The shard goes by another epoch; what it has learned holds only within one change. */
-    void ringChanged() {
-        Epoch before = lastChanging;
-        lastChanging = StrongPlacement.isSettled(shard) ? null : shard.epoch();
-        if (before == null || !before.next().equals(lastChanging)) {
-            learned.clear();
+    void onRingChanged() {
+        Epoch previousEpoch = ringChangeEpoch;
+        ringChangeEpoch = StrongPlacement.isRingSettled(shard) ? null : shard.epoch();
+        if (previousEpoch == null || !previousEpoch.next().equals(ringChangeEpoch)) {
+            caughtUp.clear();
         }
-        come();
+        advanceAllPartitions();
     }
 
     /** The cluster has agreed on something; on this node's first disk, perhaps. */
-    void agreed() {
+    void onMetadataChanged() {
         if (disk == null) {
-            come();
+            advanceAllPartitions();
         }
     }
 
     /**
      * Without a registered disk all is yet to be learned, so that no change counts on this node.
      */
-    private void come() {
+    private void advanceAllPartitions() {
         jobs.clear();
         states.clear();
-        toLearn.clear();
-        lost.clear();
-        StrongKeyMetadata terms = shard.rings().agreed().strong();
-        if (terms.areInUse()) {
+        pendingCatchUp.clear();
+        lackingSources.clear();
+        StrongKeyMetadata metadata = shard.rings().metadata().strong();
+        if (metadata.isInUse()) {
             partitions.stream()
-                    .filter(one -> lists(one).getLast().contains(shard.self()))
-                    .forEach(toLearn::add);
+                    .filter(partition -> primaryLists(partition).getLast().contains(shard.self()))
+                    .forEach(pendingCatchUp::add);
         }
-        publish();
-        RegisteredDisk agreed = terms.disks().get(shard.self());
-        disk = agreed;
-        if (agreed != null && hasTakenDisk) {
-            partitions.forEach(partition -> comeTo(partition, agreed));
+        publishCounts();
+        RegisteredDisk registeredDisk = metadata.disks().get(shard.self());
+        disk = registeredDisk;
+        if (registeredDisk != null && hasDiskId) {
+            partitions.forEach(partition -> advancePartition(partition, registeredDisk));
         }
     }
 
-    private List<List<NodeId>> lists(PartitionId partition) {
-        return StrongPlacement.electorate(shard, partition).lists();
+    private List<List<NodeId>> primaryLists(PartitionId partition) {
+        return StrongPlacement.acceptorSet(shard, partition).primariesByRing();
     }
 
-    private Part part(PartitionId partition) {
-        if (lists(partition).getFirst().contains(shard.self())) {
-            return Part.MEMBER;
+    private ReplicaRole roleIn(PartitionId partition) {
+        if (primaryLists(partition).getFirst().contains(shard.self())) {
+            return ReplicaRole.CURRENT;
         }
-        return lists(partition).getLast().contains(shard.self()) ? Part.COMING : Part.NONE;
+        return primaryLists(partition).getLast().contains(shard.self())
+                ? ReplicaRole.INCOMING
+                : ReplicaRole.NONE;
     }
 
-    private void comeTo(PartitionId partition, RegisteredDisk agreed) {
+    private void advancePartition(PartitionId partition, RegisteredDisk registeredDisk) {
         long epoch = shard.epoch().value();
-        Part part = part(partition);
-        Consumer<Optional<PartitionCell>> durable =
-                jobs.untilCleared(own ->
-                        own.ifPresentOrElse(
-                                cell -> came(partition, cell, agreed), this::lostOwnCell));
-        Consumer<PartitionId> again = jobs.untilCleared(same -> comeTo(same, agreed));
+        ReplicaRole role = roleIn(partition);
+        Consumer<Optional<StoredPartition>> onDurable =
+                jobs.ignoreAfterClear(result ->
+                        result.ifPresentOrElse(
+                                stored -> onAdvanced(partition, stored, registeredDisk),
+                                this::onPartitionRowLost));
+        Consumer<PartitionId> retry =
+                jobs.ignoreAfterClear(partitionId -> advancePartition(partitionId, registeredDisk));
         shard.engine()
-                .change(
+                .updateRegisters(
                         partition,
-                        CellUpdate.of(cells ->
-                                PartitionCell.comeTo(cells, partition, epoch, part, agreed)),
-                        CellListener.of(
-                                durable,
+                        RegisterRowUpdate.of(rows ->
+                                StoredPartition.advanceToEpoch(
+                                        rows, partition, epoch, role, registeredDisk)),
+                        RegisterUpdateListener.of(
+                                onDurable,
                                 () ->
                                         shard.environment()
-                                                .after(
+                                                .schedule(
                                                         RETRY_NANOS,
-                                                        () -> again.accept(partition))));
+                                                        () -> retry.accept(partition))));
     }
 
-    private void came(PartitionId partition, PartitionCell own, RegisteredDisk agreed) {
-        PartitionState state = own.state();
-        if (own.disk() != agreed.id() || state == null || state.epoch() != shard.epoch().value()) {
+    private void onAdvanced(
+            PartitionId partition, StoredPartition stored, RegisteredDisk registeredDisk) {
+        PartitionState state = stored.state();
+        if (stored.diskId() != registeredDisk.id()
+                || state == null
+                || state.epoch() != shard.epoch().value()) {
             return; // the cell is ahead of what this node has read of the log
         }
         states.put(partition, state);
-        boolean isChanging = lists(partition).size() > 1;
-        boolean hasToLearn = !state.whole() || (isChanging && !learned.contains(partition));
-        if (toLearn.contains(partition) && hasToLearn) {
+        boolean isChanging = primaryLists(partition).size() > 1;
+        boolean needsCatchUp = !state.isComplete() || (isChanging && !caughtUp.contains(partition));
+        if (pendingCatchUp.contains(partition) && needsCatchUp) {
             jobs.add(
                     new RegisterCatchUp(
                             shard,
                             partition,
-                            state.whole(),
-                            jobs.untilCleared(whole -> learned(partition, whole))));
+                            state.isComplete(),
+                            jobs.ignoreAfterClear(
+                                    completedState -> markCaughtUp(partition, completedState))));
         } else {
-            learned(partition, state);
+            markCaughtUp(partition, state);
         }
     }
 
-    private void stepped(RegisterCatchUp learning, long pauseNanos) {
-        checkOwnCell(learning.partition());
-        if (learning.isLost()
-                ? lost.add(learning.partition())
-                : lost.remove(learning.partition())) {
-            publish();
+    private void onCatchUpStep(RegisterCatchUp catchUp, long pauseNanos) {
+        checkPartitionRow(catchUp.partition());
+        if (catchUp.hasTooFewSources()
+                ? lackingSources.add(catchUp.partition())
+                : lackingSources.remove(catchUp.partition())) {
+            publishCounts();
         }
-        if (toLearn.contains(learning.partition())) {
-            jobs.addAfter(pauseNanos, learning);
+        if (pendingCatchUp.contains(catchUp.partition())) {
+            jobs.addAfter(pauseNanos, catchUp);
         }
     }
 
-    private void learned(PartitionId partition, PartitionState state) {
+    private void markCaughtUp(PartitionId partition, PartitionState state) {
         states.put(partition, state);
-        learned.add(partition);
-        toLearn.remove(partition);
-        publish();
-        ready.accept(partition);
+        caughtUp.add(partition);
+        pendingCatchUp.remove(partition);
+        publishCounts();
+        onReady.accept(partition);
     }
 
-    private void publish() {
-        left = toLearn.size();
-        lostPartitions = lost.size();
+    private void publishCounts() {
+        pendingCount = pendingCatchUp.size();
+        unrecoverableCount = lackingSources.size();
     }
 
     /** What is on disk of the partition, or null where that has not come to the shard's epoch. */
@@ -257,12 +269,12 @@ final class StrongPartitions {
     }
 
     /** In how many partitions this node has not yet learned all; from any thread. */
-    int left() {
-        return left;
+    int pendingCount() {
+        return pendingCount;
     }
 
     /** Of how many of them too few replicas are left to learn from; from any thread. */
-    int lost() {
-        return lostPartitions;
+    int unrecoverableCount() {
+        return unrecoverableCount;
     }
 }

@@ -25,89 +25,94 @@ final class StrongPlacement {
     private StrongPlacement() {}
 
     /** So many primaries has each strong key, or all members where there are fewer. */
-    static int copies(ShardContext shard) {
-        StrongKeyMetadata terms = shard.rings().agreed().strong();
-        if (!terms.hasCopies()) {
+    static int replicaCount(ShardContext shard) {
+        StrongKeyMetadata metadata = shard.rings().metadata().strong();
+        if (!metadata.hasReplicaCount()) {
             throw new IllegalStateException("no quorum is known before the copies are agreed on");
         }
-        return terms.copies();
+        return metadata.replicaCount();
     }
 
     /**
      * Whether this node's registers may be trusted. An old directory has forgotten its promises,
      * and only another member can tell; waiting for one costs nothing where each quorum needs one.
      */
-    static boolean mayTakePart(ShardContext shard) {
-        return shard.knowsItsAge()
-                && shard.rings().agreed().strong().hasCopies()
-                && (shard.isVouchedFor() || isAlone(shard));
+    static boolean canParticipate(ShardContext shard) {
+        return shard.isRollbackCheckDone()
+                && shard.rings().metadata().strong().hasReplicaCount()
+                && (shard.isRollbackCheckConfirmed() || isSoleReplica(shard));
     }
 
     /** A member that is being removed will never answer. */
-    private static boolean isAlone(ShardContext shard) {
-        return copies(shard) == 1
-                || shard.rings().topology().reads().members().stream()
-                                .filter(member -> member.claims() && !isGivenUp(shard, member.id()))
+    private static boolean isSoleReplica(ShardContext shard) {
+        return replicaCount(shard) == 1
+                || shard.rings().topology().readRing().members().stream()
+                                .filter(member ->
+                                        member.canOwnPartitions() && !isRemoved(shard, member.id()))
                                 .count()
                         == 1;
     }
 
-    static boolean isGivenUp(ShardContext shard, NodeId member) {
-        return shard.rings().agreed().membership().states().get(member) == MemberState.REMOVED;
+    static boolean isRemoved(ShardContext shard, NodeId member) {
+        return shard.rings().metadata().membership().states().get(member) == MemberState.REMOVED;
     }
 
-    static boolean isSettled(ShardContext shard) {
+    static boolean isRingSettled(ShardContext shard) {
         return !shard.rings().topology().isChanging();
     }
 
     /** Whether the present epoch began when an operator accepted a loss. */
     static boolean isLossAccepted(ShardContext shard) {
-        return shard.epoch().equals(shard.rings().agreed().strong().lossAcceptedAt());
+        return shard.epoch().equals(shard.rings().metadata().strong().lossAcceptedAt());
     }
 
     /** Whether so many of the key's replicas have no room that the others are no quorum. */
-    static boolean areFull(ShardContext shard, Key key, Map<NodeId, ReplicaState> states) {
-        return !electorate(shard, key).isQuorum(node -> states.get(node) != ReplicaState.FULL);
+    static boolean isBlockedByFullDisks(
+            ShardContext shard, Key key, Map<NodeId, ReplicaState> states) {
+        return !acceptorSet(shard, key).isQuorum(node -> states.get(node) != ReplicaState.FULL);
     }
 
     /** What a client is told where too few of the key's replicas took part. */
-    static Failure notMet(
+    static Failure quorumFailure(
             ShardContext shard,
             Key key,
             Map<NodeId, ReplicaState> states,
             Failure.Outcome outcome) {
-        if (outcome == Failure.Outcome.NOTHING_DONE && areFull(shard, key, states)) {
+        if (outcome == Failure.Outcome.NOTHING_DONE && isBlockedByFullDisks(shard, key, states)) {
             return Failure.StorageFull.FULL;
         }
         List<ReplicaReport> reports = new ArrayList<>();
-        for (NodeId node : electorate(shard, key).members()) {
-            boolean isInReach = node.equals(shard.self()) || shard.isInReach(node);
-            ReplicaState unasked = isInReach ? ReplicaState.PENDING : ReplicaState.UNREACHABLE;
+        for (NodeId node : acceptorSet(shard, key).members()) {
+            boolean isReachable = node.equals(shard.self()) || shard.isResponsive(node);
+            ReplicaState defaultState =
+                    isReachable ? ReplicaState.PENDING : ReplicaState.UNREACHABLE;
             reports.add(
-                    new ReplicaReport(Target.primary(node), states.getOrDefault(node, unasked)));
+                    new ReplicaReport(
+                            Target.primary(node), states.getOrDefault(node, defaultState)));
         }
         int received = Collections.frequency(states.values(), ReplicaState.OK);
         return new Failure.QuorumNotMet(
-                electorate(shard, key).majority(), received, reports, outcome);
+                acceptorSet(shard, key).majority(), received, reports, outcome);
     }
 
-    static AcceptorSet electorate(ShardContext shard, Key key) {
-        return electorate(shard, shard.rings().partitionOf(key));
+    static AcceptorSet acceptorSet(ShardContext shard, Key key) {
+        return acceptorSet(shard, shard.rings().partitionOf(key));
     }
 
-    static AcceptorSet electorate(ShardContext shard, PartitionId partition) {
-        List<PreferenceList> lists = lists(shard, partition);
-        List<NodeId> present = lists.getFirst().primaries();
+    static AcceptorSet acceptorSet(ShardContext shard, PartitionId partition) {
+        List<PreferenceList> lists = preferenceLists(shard, partition);
+        List<NodeId> current = lists.getFirst().primaries();
         List<NodeId> next = lists.getLast().primaries();
         boolean isSame =
-                lists.size() == 1 || (present.size() == next.size() && present.containsAll(next));
-        return new AcceptorSet(isSame ? List.of(present) : List.of(present, next));
+                lists.size() == 1 || (current.size() == next.size() && current.containsAll(next));
+        return new AcceptorSet(isSame ? List.of(current) : List.of(current, next));
     }
 
     /** First stands the list that is, then the one to come, whichever of them reads go by. */
-    static List<PreferenceList> lists(ShardContext shard, PartitionId partition) {
-        List<PreferenceList> lists = shard.rings().topology().writeLists(partition, copies(shard));
-        PendingRingChange change = shard.rings().agreed().membership().undertaking();
+    static List<PreferenceList> preferenceLists(ShardContext shard, PartitionId partition) {
+        List<PreferenceList> lists =
+                shard.rings().topology().writePreferenceLists(partition, replicaCount(shard));
+        PendingRingChange change = shard.rings().metadata().membership().pendingChange();
         boolean isSwitching = change != null && change.step() == Step.SWITCH;
         return isSwitching ? lists.reversed() : lists;
     }

@@ -22,83 +22,85 @@ import org.jspecify.annotations.Nullable;
 final class StrongRead implements AcceptorPoll.Listener {
 
     private final ShardContext shard;
-    private final AcceptorSet electorate;
-    private final QuorumRead reading;
+    private final AcceptorSet acceptors;
+    private final QuorumRead quorumRead;
     private final AcceptorPoll poll;
-    private final Runnable unsettled;
-    private ObjLongConsumer<Version> ages = (_, _) -> {};
-    private List<NodeId> unasked = List.of();
+    private final Runnable onRoundNeeded;
+    private ObjLongConsumer<Version> ageListener = (_, _) -> {};
+    private List<NodeId> remainingReplicas = List.of();
 
     /**
-     * @param unsettled runs where the replicas cannot tell what is chosen, or something is to
+     * @param onRoundNeeded runs where the replicas cannot tell what is chosen, or something is to
      *     change
      */
     StrongRead(
             ShardContext shard,
-            StrongReplica own,
+            StrongReplica localReplica,
             Key key,
             Proposal proposal,
             long timeoutNanos,
             @Nullable RequestTrace trace,
-            Runnable unsettled) {
+            Runnable onRoundNeeded) {
         this.shard = shard;
-        this.electorate = StrongPlacement.electorate(shard, key);
-        this.reading = new QuorumRead(electorate, proposal, shard.clusterClock()::requireMillis);
-        this.unsettled = unsettled;
-        this.poll = new AcceptorPoll(shard, own, key, timeoutNanos, trace, this);
+        this.acceptors = StrongPlacement.acceptorSet(shard, key);
+        this.quorumRead =
+                new QuorumRead(
+                        acceptors, proposal, shard.clusterClock()::trustedMillisOrRequestGrant);
+        this.onRoundNeeded = onRoundNeeded;
+        this.poll = new AcceptorPoll(shard, localReplica, key, timeoutNanos, trace, this);
     }
 
     /**
      * Tells for how long the replicas have held their versions, before the proposal is answered.
      */
-    StrongRead tellingAges(ObjLongConsumer<Version> listener) {
-        ages = listener;
+    StrongRead withAgeListener(ObjLongConsumer<Version> listener) {
+        ageListener = listener;
         return this;
     }
 
     @Override
-    public void aged(Version version, long nanos) {
-        ages.accept(version, nanos);
+    public void onVersionAge(Version version, long nanos) {
+        ageListener.accept(version, nanos);
     }
 
     void start() {
-        List<NodeId> order = shard.inOrderOfAsking(electorate.members());
-        int first = electorate.majority();
-        NodeId nearest = order.getFirst();
-        unasked = order.subList(first, order.size());
-        poll.ask(
-                order.subList(0, first),
+        List<NodeId> nearestFirst = shard.rankByLatency(acceptors.members());
+        int majority = acceptors.majority();
+        NodeId nearest = nearestFirst.getFirst();
+        remainingReplicas = nearestFirst.subList(majority, nearestFirst.size());
+        poll.sendTo(
+                nearestFirst.subList(0, majority),
                 node ->
                         node.equals(nearest)
                                 ? AcceptorRequest.Read.READ
-                                : AcceptorRequest.Read.OUTLINE);
-        poll.hedgeAfter(shard.latencies().hedgeAfterNanos(order.get(first - 1)));
+                                : AcceptorRequest.Read.WITHOUT_VALUE);
+        poll.hedgeAfter(shard.latencies().hedgeAfterNanos(nearestFirst.get(majority - 1)));
     }
 
     @Override
-    public void askMore() {
-        List<NodeId> others = unasked.stream().filter(shard::isInReach).toList();
-        unasked = List.of();
-        poll.ask(others, _ -> AcceptorRequest.Read.READ);
+    public void onMoreRepliesNeeded() {
+        List<NodeId> others = remainingReplicas.stream().filter(shard::isResponsive).toList();
+        remainingReplicas = List.of();
+        poll.sendTo(others, _ -> AcceptorRequest.Read.READ);
     }
 
     @Override
-    public void said(NodeId from, AcceptorReply answer) {
-        QuorumRead.Progress progress = QuorumRead.Progress.OPEN;
-        if (answer instanceof AcceptorReply.Known known) {
-            progress = reading.answered(from, known);
+    public void onReply(NodeId from, AcceptorReply reply) {
+        QuorumRead.Progress progress = QuorumRead.Progress.PENDING;
+        if (reply instanceof AcceptorReply.CurrentState stateReply) {
+            progress = quorumRead.onReply(from, stateReply);
         }
-        if (progress != QuorumRead.Progress.OPEN) {
+        if (progress != QuorumRead.Progress.PENDING) {
             poll.stop();
         }
-        if (progress == QuorumRead.Progress.UNSETTLED) {
-            over();
+        if (progress == QuorumRead.Progress.NEEDS_ROUND) {
+            onFinished();
         }
     }
 
     /** A proposer may be in the middle of a step, so it hears of this in a turn of its own. */
     @Override
-    public void over() {
-        shard.environment().after(0, unsettled);
+    public void onFinished() {
+        shard.environment().schedule(0, onRoundNeeded);
     }
 }

@@ -20,10 +20,10 @@ import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.Cell;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
-import coterie.storage.Cells;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterRows;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
 import java.util.HashMap;
 import java.util.Map;
@@ -44,170 +44,189 @@ final class StrongReplica {
     static final int MAX_VOLATILE_PROMISES = 4_096;
 
     private final ShardContext shard;
-    private final MaintenanceListener upkeep;
-    private final LockVersionTimes locks = new LockVersionTimes();
+    private final MaintenanceListener maintenance;
+    private final LockVersionTimes lockVersionTimes = new LockVersionTimes();
     private final VolatilePromises promises = new VolatilePromises();
 
     /** By key, the number of changes that storage has yet to complete. */
-    private final Map<Key, Integer> changing = new HashMap<>();
+    private final Map<Key, Integer> pendingUpdates = new HashMap<>();
 
     /** A vote whose commit failed can still appear after a crash, until another commit succeeds. */
-    private boolean isInDoubt;
+    private boolean hasUncertainCommit;
 
     /** A promise that fails on a full disk tells the client that nothing was written. */
-    private boolean isFull;
+    private boolean isDiskFull;
 
-    StrongReplica(ShardContext shard, MaintenanceListener upkeep) {
+    StrongReplica(ShardContext shard, MaintenanceListener maintenance) {
         this.shard = shard;
-        this.upkeep = upkeep;
+        this.maintenance = maintenance;
     }
 
     /**
      * Answers with {@link RegisterReply.AcceptorResponse}, or rejects; a promise or vote then holds
      * across a crash.
      */
-    void answer(RegisterRequest.Ask request, Consumer<PeerReply> listener) {
-        PeerReply rejection = rejection(shard, request);
+    void serve(RegisterRequest.AcceptorCall request, Consumer<PeerReply> listener) {
+        PeerReply rejection = rejectionIfNotReady(shard, request);
         if (rejection != null) {
             listener.accept(rejection);
         } else if (request.request() instanceof AcceptorRequest.Read
-                || request.request() instanceof AcceptorRequest.Hold) {
+                || request.request() instanceof AcceptorRequest.CheckTombstone) {
             shard.engine()
-                    .readCells(
+                    .readRegister(
                             request.key(),
-                            (own, ofKey) ->
-                                    listener.accept(reply(request, read(request, own, ofKey))));
-        } else if (!promises.isOpen(shard.rings().partitionOf(request.key()))) {
-            shard.engine().readCells(request.key(), (own, _) -> open(request, own, listener));
+                            (partitionRow, keyRow) ->
+                                    listener.accept(
+                                            toPeerReply(
+                                                    request, read(request, partitionRow, keyRow))));
+        } else if (!promises.hasStartupCeiling(shard.rings().partitionOf(request.key()))) {
+            shard.engine()
+                    .readRegister(
+                            request.key(),
+                            (partitionRow, _) ->
+                                    recordCeilingAndServe(request, partitionRow, listener));
         } else if (request.request() instanceof AcceptorRequest.Prepare(Ballot ballot)) {
             promise(request, ballot, listener);
         } else if (request.request() instanceof AcceptorRequest.Accept accept
                 && accept.state().valueBytes() > 0) {
             vote(request, accept.state().valueBytes(), listener);
         } else {
-            change(request, 0, true, listener);
+            applyDurably(request, 0, true, listener);
         }
     }
 
-    private void open(RegisterRequest.Ask request, Cell own, Consumer<PeerReply> listener) {
-        if (own instanceof Cell.Damaged) {
-            listener.accept(reply(request, Optional.empty()));
+    private void recordCeilingAndServe(
+            RegisterRequest.AcceptorCall request,
+            RegisterRow partitionRow,
+            Consumer<PeerReply> listener) {
+        if (partitionRow instanceof RegisterRow.Corrupt) {
+            listener.accept(toPeerReply(request, Optional.empty()));
             return;
         }
-        PartitionCell cell = PartitionCell.of(own);
-        PartitionState state = cell == null ? null : cell.state();
-        promises.open(
+        StoredPartition stored = StoredPartition.decode(partitionRow);
+        PartitionState state = stored == null ? null : stored.state();
+        promises.recordStartupCeiling(
                 shard.rings().partitionOf(request.key()),
-                state == null ? Ballot.NONE : state.high());
-        answer(request, listener);
+                state == null ? Ballot.NONE : state.promiseCeiling());
+        serve(request, listener);
     }
 
     /** Refuses a request that would break a volatile promise. */
-    private boolean refuses(RegisterRequest.Ask request, Consumer<PeerReply> listener) {
-        promises.enter(request.epoch().value());
-        AcceptorReply refusal =
-                promises.refusal(
+    private boolean rejectIfBelowPromise(
+            RegisterRequest.AcceptorCall request, Consumer<PeerReply> listener) {
+        promises.advanceToEpoch(request.epoch().value());
+        AcceptorReply rejection =
+                promises.rejectionOf(
                         shard.rings().partitionOf(request.key()), request.key(), request.request());
-        if (refusal != null) {
-            listener.accept(reply(request, Optional.of(refusal)));
+        if (rejection != null) {
+            listener.accept(toPeerReply(request, Optional.of(rejection)));
         }
-        return refusal != null;
+        return rejection != null;
     }
 
     /**
      * A promise must report every lower vote. A read finds them all if none is being stored, since
      * later ones are refused. Otherwise the promise queues behind them.
      */
-    private void promise(RegisterRequest.Ask request, Ballot ballot, Consumer<PeerReply> listener) {
-        if (refuses(request, listener)) {
+    private void promise(
+            RegisterRequest.AcceptorCall request, Ballot ballot, Consumer<PeerReply> listener) {
+        if (rejectIfBelowPromise(request, listener)) {
             return;
         }
         // After a rollback, version 0.2.0 would not know that it has forgotten promises.
         boolean isVolatile =
-                shard.rings().agreed().supports(ClusterVersion.V0_3)
-                        && !isInDoubt
-                        && !isFull
-                        && !changing.containsKey(request.key())
-                        && hasRoomForPromise(request);
+                shard.rings().metadata().supports(ClusterVersion.V0_3)
+                        && !hasUncertainCommit
+                        && !isDiskFull
+                        && !pendingUpdates.containsKey(request.key())
+                        && checkCapacityOrStoreOldestPromise(request);
         if (isVolatile) {
             promises.add(request.key(), ballot);
         }
         shard.engine()
-                .readCells(
+                .readRegister(
                         request.key(),
-                        (own, ofKey) -> {
-                            CellAcceptors acceptors = CellAcceptors.now(shard);
-                            PartitionState partition = isVolatile ? acceptors.partition(own) : null;
+                        (partitionRow, keyRow) -> {
+                            StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
+                            PartitionState partition =
+                                    isVolatile ? acceptors.partitionState(partitionRow) : null;
                             if (partition != null
-                                    && VolatilePromises.isCovered(ballot, partition)
-                                    && !(ofKey instanceof Cell.Damaged)) {
+                                    && VolatilePromises.canPromiseInMemory(ballot, partition)
+                                    && !(keyRow instanceof RegisterRow.Corrupt)) {
                                 listener.accept(
-                                        reply(
+                                        toPeerReply(
                                                 request,
                                                 Optional.of(
                                                         acceptors
-                                                                .of(partition, ofKey)
-                                                                .answer(request.request()))));
+                                                                .load(partition, keyRow)
+                                                                .handle(request.request()))));
                             } else {
-                                storePromise(request, ofKey, listener);
+                                storePromise(request, keyRow, listener);
                             }
                         });
     }
 
     /** If there is no room, it makes some for the next promise by storing the oldest. */
-    private boolean hasRoomForPromise(RegisterRequest.Ask request) {
-        if (promises.size() < shard.scaledSize(MAX_VOLATILE_PROMISES)) {
+    private boolean checkCapacityOrStoreOldestPromise(RegisterRequest.AcceptorCall request) {
+        if (promises.size() < shard.scaleToShardMemory(MAX_VOLATILE_PROMISES)) {
             return true;
         }
-        Map.Entry<Key, Ballot> oldest = promises.rotate();
-        RegisterRequest.Ask again =
-                new RegisterRequest.Ask(
+        Map.Entry<Key, Ballot> oldest = promises.requeueOldest();
+        RegisterRequest.AcceptorCall oldestPrepare =
+                new RegisterRequest.AcceptorCall(
                         0,
                         request.epoch(),
                         oldest.getKey(),
                         new AcceptorRequest.Prepare(oldest.getValue()),
                         request.timeoutMillis());
-        shard.engine().readCells(again.key(), (_, ofKey) -> storePromise(again, ofKey, _ -> {}));
+        shard.engine()
+                .readRegister(
+                        oldestPrepare.key(),
+                        (_, keyRow) -> storePromise(oldestPrepare, keyRow, _ -> {}));
         return false;
     }
 
     /** A promise rewrites the whole cell, and without one nobody could delete on a full disk. */
     private void storePromise(
-            RegisterRequest.Ask request, Cell ofKey, Consumer<PeerReply> listener) {
-        change(request, ofKey.sizeBytes(), !(ofKey instanceof Cell.Missing), listener);
+            RegisterRequest.AcceptorCall request,
+            RegisterRow keyRow,
+            Consumer<PeerReply> listener) {
+        applyDurably(
+                request, keyRow.sizeBytes(), !(keyRow instanceof RegisterRow.Missing), listener);
     }
 
     /** Ending a transaction may use a full disk's reserve, or its keys could not be deleted. */
-    private void vote(RegisterRequest.Ask request, int bytes, Consumer<PeerReply> listener) {
-        change(
+    private void vote(
+            RegisterRequest.AcceptorCall request, int bytes, Consumer<PeerReply> listener) {
+        applyDurably(
                 request,
                 bytes,
                 false,
                 reply -> {
                     if (reply instanceof PeerReply.Refused rejected
                             && rejected.reason() == Reason.FULL) {
-                        voteFromReserve(request, bytes, reply, listener);
+                        voteUsingDiskReserve(request, bytes, reply, listener);
                     } else {
                         listener.accept(reply);
                     }
                 });
     }
 
-    private void voteFromReserve(
-            RegisterRequest.Ask request,
+    private void voteUsingDiskReserve(
+            RegisterRequest.AcceptorCall request,
             int bytes,
             PeerReply rejection,
             Consumer<PeerReply> listener) {
         shard.engine()
-                .readCells(
+                .readRegister(
                         request.key(),
-                        (_, ofKey) -> {
-                            RegisterCell cell = RegisterCell.of(ofKey);
-                            RegisterState held = cell == null ? null : cell.register().state();
-                            if (held != null
-                                    && TransactionCleanup.isUnfinished(request.key(), held)
-                                    && bytes <= held.valueBytes()) {
-                                change(request, bytes, true, listener);
+                        (_, keyRow) -> {
+                            StoredRegister stored = StoredRegister.decode(keyRow);
+                            RegisterState state = stored == null ? null : stored.register().state();
+                            if (state != null
+                                    && TransactionCleanup.isUnfinished(request.key(), state)
+                                    && bytes <= state.valueBytes()) {
+                                applyDurably(request, bytes, true, listener);
                             } else {
                                 listener.accept(rejection);
                             }
@@ -215,139 +234,149 @@ final class StrongReplica {
     }
 
     /** Null where the request may be served; a ring may come while the disk works, so ask twice. */
-    static @Nullable PeerReply rejection(ShardContext shard, PeerRequest<?> request) {
+    static @Nullable PeerReply rejectionIfNotReady(ShardContext shard, PeerRequest<?> request) {
         if (!request.epoch().equals(shard.epoch())) {
             return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
         }
-        return StrongPlacement.mayTakePart(shard)
+        return StrongPlacement.canParticipate(shard)
                 ? null
                 : new PeerReply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
     }
 
-    private Optional<AcceptorReply> read(RegisterRequest.Ask request, Cell own, Cell ofKey) {
-        CellAcceptors acceptors = CellAcceptors.now(shard);
-        PartitionState partition = acceptors.partition(own);
+    private Optional<AcceptorReply> read(
+            RegisterRequest.AcceptorCall request, RegisterRow partitionRow, RegisterRow keyRow) {
+        StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
+        PartitionState partition = acceptors.partitionState(partitionRow);
         if (partition == null) {
             return Optional.empty();
         }
-        AcceptorReply answer = acceptors.of(partition, ofKey).answer(request.request());
-        if (answer instanceof AcceptorReply.Holds(boolean isSo) && isSo) {
-            RegisterCell tombstone = RegisterCell.of(ofKey);
+        AcceptorReply reply = acceptors.load(partition, keyRow).handle(request.request());
+        if (reply instanceof AcceptorReply.Confirmation(boolean holdsTombstone) && holdsTombstone) {
+            StoredRegister tombstone = StoredRegister.decode(keyRow);
             return Optional.of(
-                    new AcceptorReply.Holds(
+                    new AcceptorReply.Confirmation(
                             tombstone != null
-                                    && tombstone.isOld(shard)
-                                    && tombstone.retainedMillis(shard, request.key()) == 0));
+                                    && tombstone.isOldEnoughToPurge(shard)
+                                    && tombstone.remainingRetentionMillis(shard, request.key())
+                                            == 0));
         }
         // A repair asks for outlines alone, and so starts no further repair.
         if (request.request() == AcceptorRequest.Read.READ
-                && answer instanceof AcceptorReply.Known known
-                && !known.voted()
-                && partition.whole()) {
-            upkeep.repair(request.key());
+                && reply instanceof AcceptorReply.CurrentState stateReply
+                && !stateReply.voted()
+                && partition.isComplete()) {
+            maintenance.scheduleRepair(request.key());
         }
-        return Optional.of(answer);
+        return Optional.of(reply);
     }
 
-    private void change(
-            RegisterRequest.Ask request,
+    private void applyDurably(
+            RegisterRequest.AcceptorCall request,
             long bytes,
             boolean mayUseReserve,
             Consumer<PeerReply> listener) {
-        PeerReply rejection = rejection(shard, request);
+        PeerReply rejection = rejectionIfNotReady(shard, request);
         if (rejection != null) {
             listener.accept(rejection);
             return;
         }
-        if (request.request() instanceof AcceptorRequest.Accept && refuses(request, listener)) {
+        if (request.request() instanceof AcceptorRequest.Accept
+                && rejectIfBelowPromise(request, listener)) {
             return;
         }
-        changing.merge(request.key(), 1, Integer::sum);
+        pendingUpdates.merge(request.key(), 1, Integer::sum);
         long deadline = shard.environment().nanos() + request.timeoutMillis() * 1_000_000L;
         PartitionId partition = shard.rings().partitionOf(request.key());
-        CellListener<Optional<AcceptorReply>> replying =
-                new CellListener<>() {
+        RegisterUpdateListener<Optional<AcceptorReply>> storageListener =
+                new RegisterUpdateListener<>() {
                     @Override
-                    public boolean isStillWanted() {
+                    public boolean isCallerWaiting() {
                         return shard.environment().nanos() - deadline < 0;
                     }
 
                     @Override
-                    public void durable(Optional<AcceptorReply> answer) {
-                        ended(request.key());
-                        if (answer.isPresent()) {
-                            promises.stored(request.key(), request.request());
-                            isInDoubt &= !(answer.get() instanceof AcceptorReply.Known);
-                            isFull &= mayUseReserve;
+                    public void onDurable(Optional<AcceptorReply> reply) {
+                        onUpdateFinished(request.key());
+                        if (reply.isPresent()) {
+                            promises.onStored(request.key(), request.request());
+                            hasUncertainCommit &=
+                                    !(reply.get() instanceof AcceptorReply.CurrentState);
+                            isDiskFull &= mayUseReserve;
                         }
-                        upkeep.changed(partition, request.key());
-                        listener.accept(reply(request, answer));
+                        maintenance.onRegisterChanged(partition, request.key());
+                        listener.accept(toPeerReply(request, reply));
                     }
 
                     @Override
-                    public void failed(UpdateOutcome outcome) {
-                        ended(request.key());
-                        isInDoubt |= outcome instanceof UpdateOutcome.Failed;
-                        isFull |= Reason.of(outcome) == Reason.FULL;
+                    public void onFailed(UpdateOutcome outcome) {
+                        onUpdateFinished(request.key());
+                        hasUncertainCommit |= outcome instanceof UpdateOutcome.Failed;
+                        isDiskFull |= Reason.of(outcome) == Reason.FULL;
                         listener.accept(
                                 new PeerReply.Refused(
                                         request.id(), shard.epoch(), Reason.of(outcome)));
                     }
                 };
         shard.engine()
-                .change(
+                .updateRegisters(
                         partition,
-                        CellUpdate.of(
-                                bytes, mayUseReserve, update(request.key(), request.request())),
-                        replying);
+                        RegisterRowUpdate.of(
+                                bytes, mayUseReserve, newUpdate(request.key(), request.request())),
+                        storageListener);
     }
 
-    private void ended(Key key) {
-        changing.computeIfPresent(key, (_, count) -> count == 1 ? null : count - 1);
+    private void onUpdateFinished(Key key) {
+        pendingUpdates.computeIfPresent(key, (_, count) -> count == 1 ? null : count - 1);
     }
 
     /**
      * A replica that is not whole promises nothing in a settled ring: the promise would count in no
      * quorum, and overwrite a register from which an operator may have to salvage the key.
      */
-    private Function<Cells, Optional<AcceptorReply>> update(Key key, AcceptorRequest query) {
-        CellAcceptors acceptors = CellAcceptors.now(shard);
-        boolean needsWhole = query instanceof AcceptorRequest.Prepare && acceptors.isSettled();
+    private Function<RegisterRows, Optional<AcceptorReply>> newUpdate(
+            Key key, AcceptorRequest query) {
+        StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
+        boolean requiresComplete =
+                query instanceof AcceptorRequest.Prepare && acceptors.isRingSettled();
         Function<Acceptor, Optional<AcceptorReply>> step =
                 acceptor ->
-                        needsWhole && acceptor.register() == null && !acceptor.partition().whole()
+                        requiresComplete
+                                        && acceptor.register() == null
+                                        && !acceptor.partition().isComplete()
                                 ? Optional.empty()
-                                : Optional.of(acceptor.answer(query));
-        return cells -> acceptors.change(cells, key, step);
+                                : Optional.of(acceptor.handle(query));
+        return rows -> acceptors.update(rows, key, step);
     }
 
-    private PeerReply reply(RegisterRequest.Ask request, Optional<AcceptorReply> answer) {
-        PeerReply rejection = rejection(shard, request);
+    private PeerReply toPeerReply(
+            RegisterRequest.AcceptorCall request, Optional<AcceptorReply> reply) {
+        PeerReply rejection = rejectionIfNotReady(shard, request);
         if (rejection != null) {
             return rejection;
         }
-        if (answer.isEmpty()) {
-            upkeep.checkOwnCell(shard.rings().partitionOf(request.key()));
+        if (reply.isEmpty()) {
+            maintenance.checkPartitionRow(shard.rings().partitionOf(request.key()));
             return new PeerReply.Refused(request.id(), request.epoch(), Reason.NOT_READY);
         }
-        long ageNanos = LockName.isLock(request.key()) ? ageOfLock(request, answer.get()) : 0;
+        long ageNanos =
+                LockName.isLock(request.key()) ? lockVersionAgeNanos(request, reply.get()) : 0;
         return new RegisterReply.AcceptorResponse(
-                request.id(), request.epoch(), answer.get(), ageNanos);
+                request.id(), request.epoch(), reply.get(), ageNanos);
     }
 
     /**
      * Notes when this replica first held a lock's version, so that any node can expire the lock.
      */
-    private long ageOfLock(RegisterRequest.Ask request, AcceptorReply answer) {
+    private long lockVersionAgeNanos(RegisterRequest.AcceptorCall request, AcceptorReply reply) {
         Version version =
-                switch (answer) {
-                    case AcceptorReply.Known known -> known.state().version();
+                switch (reply) {
+                    case AcceptorReply.CurrentState stateReply -> stateReply.state().version();
                     case AcceptorReply.Voted _
                             when request.request() instanceof AcceptorRequest.Accept accept ->
                             accept.state().version();
                     default -> null;
                 };
         long now = shard.environment().nanos();
-        return version == null ? 0 : now - locks.seen(request.key(), version, now);
+        return version == null ? 0 : now - lockVersionTimes.observe(request.key(), version, now);
     }
 }

@@ -44,65 +44,73 @@ public final class StrongShard {
     private final Proposers proposers;
     private final StrongCoordinator coordinator;
     private final Transactions transactions;
-    private final StrongListing listing;
-    private final StrongRange ranges;
+    private final StrongListingSource listing;
+    private final StrongRangeSource ranges;
     private final StrongPartitions partitions;
-    private final RegisterSource source;
+    private final RegisterPageServer pageServer;
     private final RegisterRepair repair;
     private final SweepScheduler sweeps;
     private final ExpiryLoop expiry;
 
     /**
-     * @param all the partitions of the shard
+     * @param partitionIds the partitions of the shard
      */
-    public StrongShard(ShardContext shard, List<PartitionId> all) {
-        MaintenanceListener upkeep = new OwnUpkeep();
+    public StrongShard(ShardContext shard, List<PartitionId> partitionIds) {
+        MaintenanceListener maintenance = new ShardMaintenance();
         this.shard = shard;
-        this.replica = new StrongReplica(shard, upkeep);
+        this.replica = new StrongReplica(shard, maintenance);
         this.proposers = new Proposers(shard, replica);
         this.transactions =
                 new Transactions(
                         new TransactionEnvironment(
-                                shard.environment(), shard::happened, shard::step),
+                                shard.environment(),
+                                shard::recordEvent,
+                                shard::executeTransactionStep),
                         proposers::nextVersion);
         this.coordinator = new StrongCoordinator(shard, proposers, transactions.cleanup());
-        this.listing = new StrongListing(shard, upkeep, this::carryOut);
-        this.ranges = new StrongRange(shard, listing);
-        this.partitions = new StrongPartitions(shard, all, this::ready);
-        this.source = new RegisterSource(shard, partitions, upkeep);
+        this.listing = new StrongListingSource(shard, maintenance, this::execute);
+        this.ranges = new StrongRangeSource(shard, listing);
+        this.partitions = new StrongPartitions(shard, partitionIds, this::onPartitionReady);
+        this.pageServer = new RegisterPageServer(shard, partitions, maintenance);
         this.repair = new RegisterRepair(shard, replica, proposers, transactions.cleanup());
-        this.sweeps = new SweepScheduler(shard, all, partitions, repair);
-        this.expiry = new ExpiryLoop(shard, true, new RegisterExpiry(shard, repair, this::step));
+        this.sweeps = new SweepScheduler(shard, partitionIds, partitions, repair);
+        this.expiry =
+                new ExpiryLoop(
+                        shard, true, new RegisterExpiry(shard, repair, this::executeOnRegister));
     }
 
     /** Carries out a client's request to one key. */
-    public void request(StrongRequest request, Consumer<StrongOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            Consumer<StrongOutcome> client =
-                    shard.inFlight()
-                            .counted(
+    public void executeClientRequest(StrongRequest request, Consumer<StrongOutcome> listener) {
+        if (shard.requestLimiter().admitOrReject(listener)) {
+            Consumer<StrongOutcome> releasingListener =
+                    shard.requestLimiter()
+                            .releaseOnCompletion(
                                     request.isRead()
                                             ? listener
                                             : listener.andThen(this::countIfUnknown));
-            carryOut(request, client);
+            execute(request, releasingListener);
         }
     }
 
-    private void carryOut(StrongRequest request, Consumer<StrongOutcome> listener) {
-        carryOut(request, listener, (rest, held) -> transactions.resume(rest, held, listener));
+    private void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
+        execute(
+                request,
+                listener,
+                (remainingRequest, unresolved) ->
+                        transactions.resumeBlockedRequest(remainingRequest, unresolved, listener));
     }
 
-    private void carryOut(
+    private void execute(
             StrongRequest request,
             Consumer<StrongOutcome> listener,
             BiConsumer<StrongRequest, StrongOutcome.Unresolved> onIntent) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
-        step(
+        executeOnRegister(
                 request,
                 outcome -> {
-                    if (outcome instanceof StrongOutcome.Unresolved held) {
-                        long left = Math.max(0, deadline - shard.environment().nanos());
-                        onIntent.accept(request.within(left), held);
+                    if (outcome instanceof StrongOutcome.Unresolved unresolved) {
+                        long remainingNanos = Math.max(0, deadline - shard.environment().nanos());
+                        onIntent.accept(request.withTimeout(remainingNanos), unresolved);
                     } else {
                         listener.accept(outcome);
                     }
@@ -111,171 +119,188 @@ public final class StrongShard {
 
     private void countIfUnknown(StrongOutcome outcome) {
         if (outcome instanceof Failure.Contended
-                || (outcome instanceof Failure.QuorumNotMet missed
-                        && missed.outcome() == Failure.Outcome.UNKNOWN)) {
-            shard.happened(Event.STRONG_OUTCOME_UNKNOWN);
+                || (outcome instanceof Failure.QuorumNotMet quorumNotMet
+                        && quorumNotMet.outcome() == Failure.Outcome.UNKNOWN)) {
+            shard.recordEvent(Event.STRONG_OUTCOME_UNKNOWN);
         }
     }
 
     /** Asks one register, for a request that some shard has admitted already. */
-    public void step(StrongRequest request, Consumer<StrongOutcome> listener) {
-        shard.awaitCopies(
+    public void executeOnRegister(StrongRequest request, Consumer<StrongOutcome> listener) {
+        shard.awaitStrongReplicaCount(
                 request.timeoutNanos(),
                 listener,
-                left -> coordinator.request(request.within(left), listener));
+                remainingNanos ->
+                        coordinator.execute(request.withTimeout(remainingNanos), listener));
     }
 
     /**
      * Reads a key in a state whose ballot is at least the one of this stamp, and whose transaction,
      * if any, is decided.
      */
-    public void readSettled(
+    public void readAtLeast(
             Key key, Stamp stamp, long timeoutNanos, Consumer<StrongOutcome> listener) {
         long deadline = shard.environment().nanos() + timeoutNanos;
         Consumer<@Nullable Failure> read =
                 failure -> {
-                    long left = Math.max(1, deadline - shard.environment().nanos());
+                    long remainingNanos = Math.max(1, deadline - shard.environment().nanos());
                     if (failure != null) {
                         listener.accept(failure);
-                    } else if (shard.inFlight().admit(listener)) {
-                        Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
-                        carryOut(
-                                new StrongRequest(key, StrongRequest.Read.READ, null, left),
-                                client,
-                                (rest, held) -> transactions.readDecided(rest, held, client));
+                    } else if (shard.requestLimiter().admitOrReject(listener)) {
+                        Consumer<StrongOutcome> releasingListener =
+                                shard.requestLimiter().releaseOnCompletion(listener);
+                        execute(
+                                new StrongRequest(
+                                        key, StrongRequest.Read.READ, null, remainingNanos),
+                                releasingListener,
+                                (remainingRequest, unresolved) ->
+                                        transactions.readAfterDecision(
+                                                remainingRequest, unresolved, releasingListener));
                     }
                 };
-        shard.awaitCopies(
+        shard.awaitStrongReplicaCount(
                 timeoutNanos,
                 listener,
-                left -> new Settlement(shard, replica, proposers, key, stamp).start(left, read));
+                remainingNanos ->
+                        new BallotBarrier(shard, replica, proposers, key, stamp)
+                                .start(remainingNanos, read));
     }
 
     /** Whether this node knows all its votes in the partition. */
-    public boolean isWhole(PartitionId partition) {
+    public boolean isCompleteReplicaOf(PartitionId partition) {
         PartitionState state = partitions.state(partition);
-        return state != null && state.whole() && StrongPlacement.mayTakePart(shard);
+        return state != null && state.isComplete() && StrongPlacement.canParticipate(shard);
     }
 
     /** Coordinates a client's transaction. */
     public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            transactions.transact(request, shard.inFlight().counted(listener));
+        if (shard.requestLimiter().admitOrReject(listener)) {
+            transactions.transact(request, shard.requestLimiter().releaseOnCompletion(listener));
         }
     }
 
     /** Reads several keys at one moment. */
-    public void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            transactions.snapshot(keys, timeoutNanos, shard.inFlight().counted(listener));
+    public void readSnapshot(
+            List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
+        if (shard.requestLimiter().admitOrReject(listener)) {
+            transactions.snapshot(
+                    keys, timeoutNanos, shard.requestLimiter().releaseOnCompletion(listener));
         }
     }
 
     /** Lists a bucket's keys. */
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            Consumer<ListOutcome> client = shard.inFlight().counted(listener);
-            shard.awaitCopies(
+        if (shard.requestLimiter().admitOrReject(listener)) {
+            Consumer<ListOutcome> releasingListener =
+                    shard.requestLimiter().releaseOnCompletion(listener);
+            shard.awaitStrongReplicaCount(
                     request.timeoutNanos(),
-                    client,
-                    left -> {
-                        ListRequest rest =
+                    releasingListener,
+                    remainingNanos -> {
+                        ListRequest remainingRequest =
                                 new ListRequest(
                                         request.bucket(),
                                         request.prefix(),
                                         request.after(),
                                         request.limit(),
-                                        left);
-                        new ListOperation<>(shard, rest, listing, client).start();
+                                        remainingNanos);
+                        new ListOperation<>(shard, remainingRequest, listing, releasingListener)
+                                .start();
                     });
         }
     }
 
     /** Reads a range of keys in one of this shard's partitions. */
-    public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            Consumer<RangeOutcome> client = shard.inFlight().counted(listener);
-            shard.awaitCopies(
+    public void readRange(RangeRequest request, Consumer<RangeOutcome> listener) {
+        if (shard.requestLimiter().admitOrReject(listener)) {
+            Consumer<RangeOutcome> releasingListener =
+                    shard.requestLimiter().releaseOnCompletion(listener);
+            shard.awaitStrongReplicaCount(
                     request.timeoutNanos(),
-                    client,
-                    left ->
-                            new RangeOperation(shard, request.within(left), ranges, client)
+                    releasingListener,
+                    remainingNanos ->
+                            new RangeOperation(
+                                            shard,
+                                            request.withTimeout(remainingNanos),
+                                            ranges,
+                                            releasingListener)
                                     .start());
         }
     }
 
     /** Serves one page of a range read. */
     public void serve(NodeId from, ReadRange request) {
-        shard.budget().servedPeer();
-        ranges.answer(request, reply -> shard.reply(from, reply));
+        shard.budget().recordPeerRequest();
+        ranges.serve(request, reply -> shard.reply(from, reply));
     }
 
     /** Serves another node's request. */
     public void serve(NodeId from, RegisterRequest<?> request) {
-        Consumer<PeerReply> answer = reply -> shard.reply(from, reply);
+        Consumer<PeerReply> onReply = reply -> shard.reply(from, reply);
         switch (request) {
-            case RegisterRequest.Ask ask -> {
-                shard.budget().servedPeer();
-                if (ask.request() instanceof AcceptorRequest.Accept accept) {
-                    proposers.observe(ask.key(), accept);
+            case RegisterRequest.AcceptorCall acceptorCall -> {
+                shard.budget().recordPeerRequest();
+                if (acceptorCall.request() instanceof AcceptorRequest.Accept accept) {
+                    proposers.onCompetingAccept(acceptorCall.key(), accept);
                 }
-                replica.answer(ask, answer);
+                replica.serve(acceptorCall, onReply);
             }
-            case RegisterRequest.Propose propose -> coordinator.handedOver(from, propose, answer);
-            case RegisterRequest.ListRegisters list -> listing.answer(list, answer);
-            case RegisterRequest.Fetch fetch -> source.fetch(fetch, answer);
-            case RegisterRequest.Compare compare -> source.compare(compare, answer);
+            case RegisterRequest.Propose propose ->
+                    coordinator.onForwardedRequest(from, propose, onReply);
+            case RegisterRequest.ListRegisters list -> listing.serve(list, onReply);
+            case RegisterRequest.Fetch fetch -> pageServer.fetch(fetch, onReply);
+            case RegisterRequest.Compare compare -> pageServer.compare(compare, onReply);
         }
     }
 
     /**
      * Gives the partitions the id of the disk on which they are, those that have none or all.
      *
-     * @param isAnother whether the node is to forget what it has promised on the present one: it
-     *     takes part in nothing then until the cluster knows of the new id
-     * @param durable hears which ids the partitions have, once the disk knows them
+     * @param replaceExisting whether the node is to forget what it has promised on the present one:
+     *     it takes part in nothing then until the cluster knows of the new id
+     * @param onDurable hears which ids the partitions have, once the disk knows them
      */
-    public void takeDisk(long id, boolean isAnother, Consumer<Set<Long>> durable) {
-        partitions.takeDisk(id, isAnother, durable);
+    public void assignDiskId(long id, boolean replaceExisting, Consumer<Set<Long>> onDurable) {
+        partitions.assignDiskId(id, replaceExisting, onDurable);
     }
 
     /** Comes to the epoch that the node knows at its start. */
     public void start() {
-        partitions.ringChanged();
+        partitions.onRingChanged();
         expiry.startIfSupported();
     }
 
     /** The shard goes by another epoch. */
-    public void ringChanged() {
-        partitions.ringChanged();
-        sweeps.ringChanged();
+    public void onRingChanged() {
+        partitions.onRingChanged();
+        sweeps.onRingChanged();
         expiry.startIfSupported();
     }
 
     /** The cluster has agreed on something within the epoch. */
-    public void agreed() {
-        partitions.agreed();
+    public void onMetadataChanged() {
+        partitions.onMetadataChanged();
         expiry.startIfSupported();
     }
 
     /** A member that may have missed votes is in reach again. */
-    public void back() {
+    public void onMemberReachable() {
 
-        sweeps.soon();
+        sweeps.scheduleRound();
     }
 
     /** A round of anti-entropy begins. */
-    public void startRound() {
+    public void startRepairRound() {
         sweeps.startRound();
     }
 
     /** What its keys wait for; from any thread. */
     public StrongStatus status() {
         return new StrongStatus(
-                proposers.waitingKeys(),
-                sweeps.unrepairedKeys(),
-                partitions.left(),
-                partitions.lost());
+                proposers.waitingKeyCount(),
+                sweeps.unrepairedKeyCount(),
+                partitions.pendingCount(),
+                partitions.unrecoverableCount());
     }
 
     /** See {@link ExpiryLoop#overdueMillis}. */
@@ -283,27 +308,27 @@ public final class StrongShard {
         return expiry.overdueMillis();
     }
 
-    private void ready(PartitionId partition) {
-        sweeps.changed(partition);
-        sweeps.soon();
+    private void onPartitionReady(PartitionId partition) {
+        sweeps.markDirty(partition);
+        sweeps.scheduleRound();
     }
 
-    private final class OwnUpkeep implements MaintenanceListener {
+    private final class ShardMaintenance implements MaintenanceListener {
 
         @Override
-        public void changed(PartitionId partition, Key key) {
-            sweeps.changed(partition, key);
+        public void onRegisterChanged(PartitionId partition, Key key) {
+            sweeps.markDirty(partition, key);
         }
 
         @Override
-        public void repair(Key key) {
-            changed(shard.rings().partitionOf(key), key);
-            repair.soon(key);
+        public void scheduleRepair(Key key) {
+            onRegisterChanged(shard.rings().partitionOf(key), key);
+            repair.schedule(key);
         }
 
         @Override
-        public void checkOwnCell(PartitionId partition) {
-            partitions.checkOwnCell(partition);
+        public void checkPartitionRow(PartitionId partition) {
+            partitions.checkPartitionRow(partition);
         }
     }
 }

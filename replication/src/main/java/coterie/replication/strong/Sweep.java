@@ -1,13 +1,13 @@
 package coterie.replication.strong;
 
-import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.PageLoop;
+import coterie.replication.shard.PartitionScanner;
+import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.PartitionState;
-import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.replication.strong.register.Register;
 import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.replication.transport.message.RegisterReply;
@@ -15,12 +15,12 @@ import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.CellListener;
-import coterie.storage.CellLookup;
-import coterie.storage.CellScan;
-import coterie.storage.CellUpdate;
-import coterie.storage.Cells;
 import coterie.storage.Page;
+import coterie.storage.RegisterLookup;
+import coterie.storage.RegisterRowScan;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterRows;
+import coterie.storage.RegisterUpdateListener;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Sweep {
 
-    private static final int STEP_REGISTERS = 128;
-    private static final long STEP_BYTES = 256L << 10;
+    private static final int PAGE_REGISTERS = 128;
+    private static final long PAGE_BYTES = 256L << 10;
 
     /** Tombstones whose retention ends one after another cause at most this many sweeps in it. */
     private static final int SWEEPS_PER_RETENTION = 8;
@@ -49,229 +49,243 @@ final class Sweep {
     private final RegisterRepair repair;
     private final PartitionId partition;
     private final PartitionState state;
-    private final boolean salvages;
-    private final Consumer<Key> unfinished;
-    private LongConsumer nextPage = _ -> {};
+    private final boolean isLossAccepted;
+    private final Consumer<Key> onUnfinishedKey;
+    private LongConsumer scheduleNextPage = _ -> {};
 
-    private long dueMillis = Long.MAX_VALUE;
-    private int unrepaired;
-    private int tasks;
+    private long nextSweepMillis = Long.MAX_VALUE;
+    private int unrepairedKeyCount;
+    private int pendingTasks;
 
     /**
      * The result of a sweep.
      *
      * @param isComplete false if its epoch has ended meanwhile
-     * @param unrepaired how many keys could not be repaired
-     * @param dueMillis when to sweep again for tombstones that a feed retains, by the wall clock
+     * @param unrepairedKeyCount how many keys could not be repaired
+     * @param nextSweepMillis when to sweep again for tombstones that a feed retains, by the wall
+     *     clock
      */
-    record Result(boolean isComplete, int unrepaired, long dueMillis) {}
+    record Result(boolean isComplete, int unrepairedKeyCount, long nextSweepMillis) {}
 
     /**
      * @param state at the shard's epoch: whole, or of a node that has no part
-     * @param salvages whether an operator has accepted the loss of what cannot be repaired
-     * @param unfinished receives the keys that the next sweep has to examine again
+     * @param isLossAccepted whether an operator has accepted the loss of what cannot be repaired
+     * @param onUnfinishedKey receives the keys that the next sweep has to examine again
      */
     Sweep(
             ShardContext shard,
             RegisterRepair repair,
             PartitionId partition,
             PartitionState state,
-            boolean salvages,
-            Consumer<Key> unfinished) {
-        this.unfinished = unfinished;
+            boolean isLossAccepted,
+            Consumer<Key> onUnfinishedKey) {
+        this.onUnfinishedKey = onUnfinishedKey;
         this.shard = shard;
         this.repair = repair;
         this.partition = partition;
         this.state = state;
-        this.salvages = salvages;
+        this.isLossAccepted = isLossAccepted;
     }
 
     /** Examines the registers of a {@link SweepScope}. */
     void start(long[] hashes, List<Key> keys, Consumer<Result> listener) {
-        lookUp(hashes, 0, () -> lookUp(keys, 0, () -> listener.accept(result())));
+        examineInBatches(
+                hashes, 0, () -> examineInBatches(keys, 0, () -> listener.accept(result())));
     }
 
-    private void lookUp(List<Key> keys, int from, Runnable ended) {
-        if (from == keys.size() || !isCurrent()) {
-            ended.run();
+    private void examineInBatches(List<Key> keys, int from, Runnable onDone) {
+        if (from == keys.size() || !isEpochCurrent()) {
+            onDone.run();
             return;
         }
-        List<Key> some = keys.subList(from, Math.min(keys.size(), from + STEP_REGISTERS));
-        new PageLoop<CellScan.Entry>(
+        List<Key> batch = keys.subList(from, Math.min(keys.size(), from + PAGE_REGISTERS));
+        new PartitionScanner<RegisterRowScan.Entry>(
                         shard,
-                        after -> new CellLookup(partition, some, after, STEP_BYTES),
-                        this::isCurrent)
-                .run(this::scanned, () -> lookUp(keys, from + some.size(), ended));
+                        after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
+                        this::isEpochCurrent)
+                .run(this::onPage, () -> examineInBatches(keys, from + batch.size(), onDone));
     }
 
-    private void lookUp(long[] hashes, int from, Runnable ended) {
-        if (from == hashes.length || !isCurrent()) {
-            ended.run();
+    private void examineInBatches(long[] hashes, int from, Runnable onDone) {
+        if (from == hashes.length || !isEpochCurrent()) {
+            onDone.run();
             return;
         }
-        long[] some =
-                Arrays.copyOfRange(hashes, from, Math.min(hashes.length, from + STEP_REGISTERS));
-        new PageLoop<CellScan.Entry>(
+        long[] batch =
+                Arrays.copyOfRange(hashes, from, Math.min(hashes.length, from + PAGE_REGISTERS));
+        new PartitionScanner<RegisterRowScan.Entry>(
                         shard,
-                        after -> new CellLookup(partition, some, after, STEP_BYTES),
-                        this::isCurrent)
-                .run(this::scanned, () -> lookUp(hashes, from + some.length, ended));
+                        after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
+                        this::isEpochCurrent)
+                .run(this::onPage, () -> examineInBatches(hashes, from + batch.length, onDone));
     }
 
     /** Examines all registers. */
     void start(Consumer<Result> listener) {
-        new PageLoop<CellScan.Entry>(
+        new PartitionScanner<RegisterRowScan.Entry>(
                         shard,
-                        after -> new CellScan(partition, after, STEP_REGISTERS, STEP_BYTES),
-                        this::isCurrent)
-                .run(this::scanned, () -> listener.accept(result()));
+                        after -> new RegisterRowScan(partition, after, PAGE_REGISTERS, PAGE_BYTES),
+                        this::isEpochCurrent)
+                .run(this::onPage, () -> listener.accept(result()));
     }
 
-    private boolean isCurrent() {
+    private boolean isEpochCurrent() {
         return state.epoch() == shard.epoch().value();
     }
 
-    private void scanned(Page<CellScan.Entry, Key> page, LongConsumer next) {
-        nextPage = next;
-        tasks++;
-        List<Key> useless = new ArrayList<>();
+    private void onPage(Page<RegisterRowScan.Entry, Key> page, LongConsumer next) {
+        scheduleNextPage = next;
+        pendingTasks++;
+        List<Key> obsoleteKeys = new ArrayList<>();
         SortedMap<Key, Ballot> ballots = new TreeMap<>();
-        for (CellScan.Entry entry : page.entries()) {
-            long _ = shard.budget().spend(RegisterCell.OVERHEAD_BYTES + entry.cell().sizeBytes());
-            RegisterCell cell = RegisterCell.ifIntact(entry.cell(), state);
-            if (state.part() == Part.NONE || (cell != null && !cell.isOf(state))) {
-                useless.add(entry.key());
-            } else if (cell == null) {
-                shard.happened(Event.SCRUB_FOUND_DAMAGE);
-                repair(entry.key(), salvages);
+        for (RegisterRowScan.Entry entry : page.entries()) {
+            long _ = shard.budget().spend(StoredRegister.OVERHEAD_BYTES + entry.row().sizeBytes());
+            StoredRegister stored = StoredRegister.decodeIfIntact(entry.row(), state);
+            if (state.role() == ReplicaRole.NONE
+                    || (stored != null && !stored.isCurrentIn(state))) {
+                obsoleteKeys.add(entry.key());
+            } else if (stored == null) {
+                shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
+                repair(entry.key(), isLossAccepted);
             } else {
-                judge(entry.key(), cell, useless, ballots);
+                examine(entry.key(), stored, obsoleteKeys, ballots);
             }
         }
-        remove(useless);
-        compare(ballots);
-        done();
+        remove(obsoleteKeys);
+        compareWithPeers(ballots);
+        onTaskDone();
     }
 
-    private void judge(
-            Key key, RegisterCell cell, List<Key> useless, SortedMap<Key, Ballot> ballots) {
-        Register register = cell.register();
-        boolean isTombstone = register.state().mayBeForgotten();
+    private void examine(
+            Key key,
+            StoredRegister stored,
+            List<Key> obsoleteKeys,
+            SortedMap<Key, Ballot> ballots) {
+        Register register = stored.register();
+        boolean isTombstone = register.state().isPurgeable();
         boolean isUnfinished = TransactionCleanup.isUnfinished(key, register.state());
-        long retainedMillis = isTombstone ? cell.retainedMillis(shard, key) : 0;
-        boolean isPurgeable = isTombstone && retainedMillis == 0;
+        long remainingRetentionMillis =
+                isTombstone ? stored.remainingRetentionMillis(shard, key) : 0;
+        boolean isPurgeable = isTombstone && remainingRetentionMillis == 0;
         if (isPurgeable || isUnfinished) {
-            unfinished.accept(key);
+            onUnfinishedKey.accept(key);
         }
-        if (retainedMillis > 0) {
+        if (remainingRetentionMillis > 0) {
             long pauseMillis =
-                    Math.max(retainedMillis, shard.feedRetentionMillis(key) / SWEEPS_PER_RETENTION);
-            dueMillis = Math.min(dueMillis, shard.environment().wallMillis() + pauseMillis);
+                    Math.max(
+                            remainingRetentionMillis,
+                            shard.feedRetentionMillis(key) / SWEEPS_PER_RETENTION);
+            nextSweepMillis =
+                    Math.min(nextSweepMillis, shard.environment().wallMillis() + pauseMillis);
         }
-        if (isUnfinished && cell.ageMillis(shard) >= TransactionCleanup.LEFT_MILLIS) {
-            tasks++;
+        if (isUnfinished && stored.ageMillis(shard) >= TransactionCleanup.ABANDONED_AFTER_MILLIS) {
+            pendingTasks++;
             long _ = shard.budget().spendOnWrite(0);
-            repair.cleanUp(key, register.state(), this::done);
+            repair.cleanUpTransaction(key, register.state(), this::onTaskDone);
         }
         if (register.ballot().equals(Ballot.NONE)) {
-            if (cell.isOld(shard)) {
-                useless.add(key);
+            if (stored.isOldEnoughToPurge(shard)) {
+                obsoleteKeys.add(key);
             }
         } else if (isTombstone && !register.voted()) {
             repair(key, false);
         } else {
             // The others are compared before they drop it, since a proof takes a round trip.
             ballots.put(key, register.ballot());
-            if (isPurgeable && cell.isOld(shard)) {
-                tasks++;
+            if (isPurgeable && stored.isOldEnoughToPurge(shard)) {
+                pendingTasks++;
                 // Each request with an id leaves an answer, and the budget would let them pile up.
-                if (!cell.isAnswer()) {
+                if (!stored.holdsRequestResult()) {
                     long _ = shard.budget().spendOnWrite(0);
                 }
-                repair.collect(key, register.ballot(), this::done);
+                repair.purgeTombstone(key, register.ballot(), this::onTaskDone);
             }
         }
     }
 
-    private void repair(Key key, boolean mayLose) {
-        tasks++;
+    private void repair(Key key, boolean shouldSalvage) {
+        pendingTasks++;
         long _ = shard.budget().spendOnWrite(0);
-        Consumer<Boolean> counted =
+        Consumer<Boolean> onRepairResult =
                 isRepaired -> {
                     if (!isRepaired) {
-                        unrepaired++;
-                        unfinished.accept(key);
+                        unrepairedKeyCount++;
+                        onUnfinishedKey.accept(key);
                     }
-                    done();
+                    onTaskDone();
                 };
-        if (mayLose) {
-            repair.salvage(key, counted);
+        if (shouldSalvage) {
+            repair.salvage(key, onRepairResult);
         } else {
-            repair.repair(key, counted);
+            repair.repair(key, onRepairResult);
         }
     }
 
-    private void compare(SortedMap<Key, Ballot> ballots) {
-        for (NodeId peer : StrongPlacement.electorate(shard, partition).members()) {
+    private void compareWithPeers(SortedMap<Key, Ballot> ballots) {
+        for (NodeId peer : StrongPlacement.acceptorSet(shard, partition).members()) {
             if (!ballots.isEmpty() && !peer.equals(shard.self())) {
-                tasks++;
-                new Call(shard, peer, Proposers.CALL_NANOS)
-                        .ifInReach()
+                pendingTasks++;
+                new PeerCall(shard, peer, Proposers.CALL_TIMEOUT_NANOS)
+                        .onlyIfResponsive()
                         .send(
                                 id ->
                                         new RegisterRequest.Compare(
                                                 id, shard.epoch(), partition, ballots),
-                                behind -> compared(ballots.keySet(), behind),
-                                _ -> compared(ballots.keySet(), null));
+                                reply -> onCompareReply(ballots.keySet(), reply),
+                                _ -> onCompareReply(ballots.keySet(), null));
             }
         }
     }
 
-    private void compared(Set<Key> told, RegisterReply.@Nullable Behind behind) {
-        if (behind != null) {
-            behind.keys().stream()
-                    .filter(told::contains)
-                    .forEach(unfinished.andThen(key -> repair(key, false)));
+    private void onCompareReply(Set<Key> sentKeys, RegisterReply.@Nullable StaleKeys reply) {
+        if (reply != null) {
+            reply.keys().stream()
+                    .filter(sentKeys::contains)
+                    .forEach(onUnfinishedKey.andThen(key -> repair(key, false)));
         } else {
-            told.forEach(unfinished);
+            sentKeys.forEach(onUnfinishedKey);
         }
-        done();
+        onTaskDone();
     }
 
     private void remove(List<Key> keys) {
         if (keys.isEmpty()) {
             return;
         }
-        tasks++;
-        CellAcceptors acceptors = CellAcceptors.now(shard);
-        Consumer<Boolean> removed =
+        pendingTasks++;
+        StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
+        Consumer<Boolean> onRemoveResult =
                 isRemoved -> {
                     if (!isRemoved) {
-                        keys.forEach(unfinished);
+                        keys.forEach(onUnfinishedKey);
                     }
-                    done();
+                    onTaskDone();
                 };
         shard.engine()
-                .change(
+                .updateRegisters(
                         partition,
-                        CellUpdate.of(cells -> remove(acceptors, cells, keys)),
-                        CellListener.of(removed, () -> removed.accept(false)));
+                        RegisterRowUpdate.of(rows -> remove(acceptors, rows, keys)),
+                        RegisterUpdateListener.of(
+                                onRemoveResult, () -> onRemoveResult.accept(false)));
     }
 
     /** Judges each again inside the commit, since it may have been voted on after the scan. */
-    private static boolean remove(CellAcceptors acceptors, Cells cells, List<Key> keys) {
-        PartitionCell own = PartitionCell.of(cells.own());
-        PartitionState now = own == null ? null : own.state();
-        if (now == null || now.epoch() != acceptors.epoch()) {
+    private static boolean remove(StoredAcceptors acceptors, RegisterRows rows, List<Key> keys) {
+        StoredPartition storedPartition = StoredPartition.decode(rows.partitionRow());
+        PartitionState currentState = storedPartition == null ? null : storedPartition.state();
+        if (currentState == null || currentState.epoch() != acceptors.epoch()) {
             return false;
         }
         for (Key key : keys) {
-            RegisterCell cell = RegisterCell.of(cells.get(key));
-            if (now.part() == Part.NONE || (cell != null && !cell.isOf(now))) {
-                cells.remove(key);
+            StoredRegister stored = StoredRegister.decode(rows.get(key));
+            if (currentState.role() == ReplicaRole.NONE
+                    || (stored != null && !stored.isCurrentIn(currentState))) {
+                rows.remove(key);
             } else {
-                AcceptorRequest dropPromise = new AcceptorRequest.Drop(Ballot.NONE);
-                var _ = acceptors.change(cells, key, one -> Optional.of(one.answer(dropPromise)));
+                AcceptorRequest dropPromise = new AcceptorRequest.PurgeTombstone(Ballot.NONE);
+                var _ =
+                        acceptors.update(
+                                rows, key, acceptor -> Optional.of(acceptor.handle(dropPromise)));
             }
         }
         return true;
@@ -279,15 +293,15 @@ final class Sweep {
 
     /** What it found in an epoch that has ended says nothing of the present one. */
     private Result result() {
-        return isCurrent()
-                ? new Result(true, unrepaired, dueMillis)
+        return isEpochCurrent()
+                ? new Result(true, unrepairedKeyCount, nextSweepMillis)
                 : new Result(false, 0, Long.MAX_VALUE);
     }
 
     /** Goes on once all that a page has started is over. */
-    private void done() {
-        if (--tasks == 0) {
-            nextPage.accept(shard.budget().spend(0));
+    private void onTaskDone() {
+        if (--pendingTasks == 0) {
+            scheduleNextPage.accept(shard.budget().spend(0));
         }
     }
 }

@@ -4,7 +4,7 @@ import coterie.replication.shard.Backoff;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.PartitionState;
-import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import java.util.LinkedHashMap;
@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 final class SweepScheduler {
 
     /** How long the other replicas are given to start, or to come to an epoch. */
-    static final long SETTLE_NANOS = 5_000_000_000L;
+    static final long START_DELAY_NANOS = 5_000_000_000L;
 
     /** So often a failed repair is tried again, ever later, before it is left to the rounds. */
     private static final int MAX_RETRIES = 6;
 
-    private static final Backoff RETRIES = new Backoff(SETTLE_NANOS / 2, Long.MAX_VALUE);
+    private static final Backoff RETRY_BACKOFF = new Backoff(START_DELAY_NANOS / 2, Long.MAX_VALUE);
 
-    private static final long SCRUB_NANOS = 86_400_000_000_000L;
+    private static final long SCRUB_INTERVAL_NANOS = 86_400_000_000_000L;
 
     /** The changed keys that a shard remembers: 16 MiB of hashes, and about as much of keys. */
     private static final int MAX_HASHES = 1 << 21;
@@ -39,111 +39,112 @@ final class SweepScheduler {
     private final ShardContext shard;
     private final StrongPartitions partitions;
     private final RegisterRepair repair;
-    private final Map<PartitionId, SweepScope> unclean = new LinkedHashMap<>();
+    private final Map<PartitionId, SweepScope> dirtyScopes = new LinkedHashMap<>();
     private final JobQueue<PartitionId, Sweep.@Nullable Result> jobs;
     private final Set<PartitionId> toSalvage = new TreeSet<>();
-    private final Map<PartitionId, Integer> unrepaired = new TreeMap<>();
-    private final Map<PartitionId, Integer> failures = new TreeMap<>();
-    private final Map<PartitionId, Long> dueMillis = new TreeMap<>();
-    private final List<PartitionId> all;
-    private boolean isPlanned;
-    private boolean scrubs;
-    private volatile int unrepairedKeys;
+    private final Map<PartitionId, Integer> unrepairedCounts = new TreeMap<>();
+    private final Map<PartitionId, Integer> failureCounts = new TreeMap<>();
+    private final Map<PartitionId, Long> nextSweepMillis = new TreeMap<>();
+    private final List<PartitionId> partitionIds;
+    private boolean isRoundScheduled;
+    private boolean isScrubScheduled;
+    private volatile int unrepairedKeyCount;
 
     SweepScheduler(
             ShardContext shard,
-            List<PartitionId> all,
+            List<PartitionId> partitionIds,
             StrongPartitions partitions,
             RegisterRepair repair) {
         this.shard = shard;
-        this.all = all;
+        this.partitionIds = partitionIds;
         this.partitions = partitions;
         this.repair = repair;
-        this.jobs = new JobQueue<>(shard.environment(), 1, this::sweep, this::swept);
+        this.jobs = new JobQueue<>(shard.environment(), 1, this::sweep, this::onSweepFinished);
     }
 
-    void changed(PartitionId partition) {
-        scope(partition).addAll();
+    void markDirty(PartitionId partition) {
+        scope(partition).includeEntirePartition();
     }
 
-    void changed(PartitionId partition, Key key) {
+    void markDirty(PartitionId partition, Key key) {
         scope(partition).add(key);
     }
 
     private SweepScope scope(PartitionId partition) {
-        return unclean.computeIfAbsent(
-                partition, _ -> new SweepScope(shard.scaledSize(MAX_HASHES) / all.size()));
+        return dirtyScopes.computeIfAbsent(
+                partition,
+                _ -> new SweepScope(shard.scaleToShardMemory(MAX_HASHES) / partitionIds.size()));
     }
 
     /** An accepted loss covers the damage that the next sweep finds, and none that comes later. */
-    void ringChanged() {
+    void onRingChanged() {
         // No sweep runs while the ring changes, so an old count would look like a lasting loss.
-        unrepaired.clear();
-        failures.clear();
-        unrepairedKeys = 0;
+        unrepairedCounts.clear();
+        failureCounts.clear();
+        unrepairedKeyCount = 0;
         toSalvage.clear();
         if (StrongPlacement.isLossAccepted(shard)) {
-            toSalvage.addAll(all);
+            toSalvage.addAll(partitionIds);
         }
     }
 
     /** Starts a round before long. */
-    void soon() {
-        if (isPlanned || unclean.isEmpty()) {
+    void scheduleRound() {
+        if (isRoundScheduled || dirtyScopes.isEmpty()) {
             return;
         }
-        isPlanned = true;
-        long jitterNanos = shard.environment().random().nextLong(SETTLE_NANOS);
+        isRoundScheduled = true;
+        long jitterNanos = shard.environment().random().nextLong(START_DELAY_NANOS);
         shard.environment()
-                .after(
-                        SETTLE_NANOS + jitterNanos,
+                .schedule(
+                        START_DELAY_NANOS + jitterNanos,
                         () -> {
-                            isPlanned = false;
+                            isRoundScheduled = false;
                             startRound();
                         });
-        if (!scrubs) {
-            scrubs = true;
-            shard.environment().after(SCRUB_NANOS, this::scrub);
+        if (!isScrubScheduled) {
+            isScrubScheduled = true;
+            shard.environment().schedule(SCRUB_INTERVAL_NANOS, this::scrub);
         }
     }
 
     private void scrub() {
-        shard.environment().after(SCRUB_NANOS, this::scrub);
-        all.forEach(this::changed);
+        shard.environment().schedule(SCRUB_INTERVAL_NANOS, this::scrub);
+        partitionIds.forEach(this::markDirty);
         startRound();
     }
 
     void startRound() {
         long nowMillis = shard.environment().wallMillis();
-        dueMillis.forEach((partition, millis) -> {
+        nextSweepMillis.forEach((partition, millis) -> {
             if (millis <= nowMillis) {
-                changed(partition);
+                markDirty(partition);
             }
         });
-        List.copyOf(unclean.keySet()).forEach(jobs::add);
+        List.copyOf(dirtyScopes.keySet()).forEach(jobs::add);
     }
 
     /** Reports null if the partition cannot be swept now. */
     private void sweep(PartitionId partition, Consumer<Sweep.@Nullable Result> listener) {
         PartitionState state = partitions.state(partition);
         if (state != null
-                && (state.whole() || state.part() == Part.NONE)
-                && StrongPlacement.isSettled(shard)) {
+                && (state.isComplete() || state.role() == ReplicaRole.NONE)
+                && StrongPlacement.isRingSettled(shard)) {
             long[] hashes = scope(partition).hashes();
             List<Key> keys = scope(partition).keys();
-            unclean.remove(partition);
-            partitions.checkOwnCell(partition);
-            boolean salvages = toSalvage.remove(partition);
+            dirtyScopes.remove(partition);
+            partitions.checkPartitionRow(partition);
+            boolean isLossAccepted = toSalvage.remove(partition);
             Sweep sweep =
                     new Sweep(
                             shard,
                             repair,
                             partition,
                             state,
-                            salvages,
-                            key -> changed(partition, key));
-            if (hashes == null || salvages) {
-                dueMillis.remove(partition);
+                            isLossAccepted,
+                            key -> markDirty(partition, key));
+            if (hashes == null || isLossAccepted) {
+                nextSweepMillis.remove(partition);
                 sweep.start(listener);
             } else {
                 sweep.start(hashes, keys, listener);
@@ -153,33 +154,33 @@ final class SweepScheduler {
         }
     }
 
-    private void swept(PartitionId partition, Sweep.@Nullable Result result) {
+    private void onSweepFinished(PartitionId partition, Sweep.@Nullable Result result) {
         if (result == null) {
             return;
         }
-        dueMillis.merge(partition, result.dueMillis(), Math::min);
+        nextSweepMillis.merge(partition, result.nextSweepMillis(), Math::min);
         if (!result.isComplete()) {
-            changed(partition);
+            markDirty(partition);
         }
-        if (result.unrepaired() == 0) {
-            failures.remove(partition);
+        if (result.unrepairedKeyCount() == 0) {
+            failureCounts.remove(partition);
         } else {
             retryLater(partition);
         }
-        unrepaired.put(partition, result.unrepaired());
-        unrepaired.remove(partition, 0);
-        unrepairedKeys = unrepaired.values().stream().mapToInt(Integer::intValue).sum();
+        unrepairedCounts.put(partition, result.unrepairedKeyCount());
+        unrepairedCounts.remove(partition, 0);
+        unrepairedKeyCount = unrepairedCounts.values().stream().mapToInt(Integer::intValue).sum();
     }
 
     private void retryLater(PartitionId partition) {
-        int failed = failures.merge(partition, 1, Integer::sum);
-        if (failed <= MAX_RETRIES) {
-            jobs.addAfter(RETRIES.ceilingNanos(failed - 1), partition);
+        int failureCount = failureCounts.merge(partition, 1, Integer::sum);
+        if (failureCount <= MAX_RETRIES) {
+            jobs.addAfter(RETRY_BACKOFF.maxDelayNanos(failureCount - 1), partition);
         }
     }
 
     /** How many keys the last sweeps could not repair; from any thread. */
-    int unrepairedKeys() {
-        return unrepairedKeys;
+    int unrepairedKeyCount() {
+        return unrepairedKeyCount;
     }
 }

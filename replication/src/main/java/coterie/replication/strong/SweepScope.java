@@ -17,7 +17,7 @@ final class SweepScope {
     private static final int INITIAL_CAPACITY = 16;
 
     /** A key takes about as much memory as this many hashes. */
-    private static final int HASHES_PER_KEY = 32;
+    private static final int KEY_TO_HASH_SIZE_RATIO = 32;
 
     private final int maxHashes;
     private final SortedSet<Key> keys = new TreeSet<>(Scan.ORDER);
@@ -34,14 +34,14 @@ final class SweepScope {
         this.maxHashes = maxHashes;
     }
 
-    void addAll() {
+    void includeEntirePartition() {
         hashes = null;
     }
 
     /** A hash stands for a whole collection, so its keys are kept as long as there is room. */
     void add(Key key) {
-        if (Key.namesCollection(key.bucket(), key.bytes())
-                && (keys.size() < maxHashes / HASHES_PER_KEY || keys.contains(key))) {
+        if (Key.isWithinOneCollection(key.bucket(), key.bytes())
+                && (keys.size() < maxHashes / KEY_TO_HASH_SIZE_RATIO || keys.contains(key))) {
             keys.add(key);
         } else {
             add(key.hash());
@@ -50,27 +50,27 @@ final class SweepScope {
 
     void add(long hash) {
         if (hashes != null && size == hashes.length) {
-            hashes = withRoom(hashes);
+            hashes = compactOrGrow(hashes);
         }
         if (hashes != null) {
             hashes[size++] = hash ^ Long.MIN_VALUE;
         }
     }
 
-    private long @Nullable [] withRoom(long[] full) {
-        removeDuplicates(full);
-        if (size <= full.length / 2) {
-            return full;
+    private long @Nullable [] compactOrGrow(long[] array) {
+        removeDuplicates(array);
+        if (size <= array.length / 2) {
+            return array;
         }
-        return full.length > maxHashes / 2 ? null : Arrays.copyOf(full, 2 * full.length);
+        return array.length > maxHashes / 2 ? null : Arrays.copyOf(array, 2 * array.length);
     }
 
-    private void removeDuplicates(long[] all) {
-        Arrays.sort(all, 0, size);
+    private void removeDuplicates(long[] array) {
+        Arrays.sort(array, 0, size);
         int distinct = 0;
         for (int i = 0; i < size; i++) {
-            if (distinct == 0 || all[i] != all[distinct - 1]) {
-                all[distinct++] = all[i];
+            if (distinct == 0 || array[i] != array[distinct - 1]) {
+                array[distinct++] = array[i];
             }
         }
         size = distinct;
@@ -87,13 +87,13 @@ final class SweepScope {
 
     /** The keys that {@link #hashes} does not cover, in {@link Scan#ORDER}. */
     List<Key> keys() {
-        long[] all = hashes;
-        if (all == null || keys.isEmpty()) {
+        long[] array = hashes;
+        if (array == null || keys.isEmpty()) {
             return List.of();
         }
-        removeDuplicates(all);
+        removeDuplicates(array);
         return keys.stream()
-                .filter(key -> Arrays.binarySearch(all, 0, size, key.hash() ^ Long.MIN_VALUE) < 0)
+                .filter(key -> Arrays.binarySearch(array, 0, size, key.hash() ^ Long.MIN_VALUE) < 0)
                 .toList();
     }
 }

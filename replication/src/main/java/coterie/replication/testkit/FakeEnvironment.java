@@ -19,7 +19,7 @@ public class FakeEnvironment implements Environment, Mailbox {
     private final VirtualTime time;
     private final RandomGenerator random;
     private final BiConsumer<NodeId, Message> outbox;
-    private Clock clock = Clock.RIGHT;
+    private ClockDrift drift = ClockDrift.NONE;
     private long originNanos;
     private long pausedUntilNanos;
     private boolean isCrashed;
@@ -47,9 +47,9 @@ public class FakeEnvironment implements Environment, Mailbox {
     }
 
     /** Sets what the monotonic clock shows at the beginning of time, and its rate. */
-    public void setClock(long newOriginNanos, Clock newClock) {
+    public void setClock(long newOriginNanos, ClockDrift newDrift) {
         originNanos = newOriginNanos;
-        clock = newClock;
+        drift = newDrift;
     }
 
     /** Holds back all tasks for so long. */
@@ -63,7 +63,7 @@ public class FakeEnvironment implements Environment, Mailbox {
     }
 
     /** Sets whether the queues for all peers are full. */
-    public void congest(boolean isFull) {
+    public void setCongested(boolean isFull) {
         isCongested = isFull;
     }
 
@@ -77,38 +77,43 @@ public class FakeEnvironment implements Environment, Mailbox {
             return;
         }
         if (time.nanos() < pausedUntilNanos) {
-            later(pausedUntilNanos - time.nanos(), task);
+            runAfter(pausedUntilNanos - time.nanos(), task);
         } else {
             task.run();
         }
     }
 
     /** The same after a delay, on which the clock's drift has no effect. */
-    public void later(long delayNanos, Runnable task) {
-        time.later(delayNanos, () -> run(task));
+    public void runAfter(long delayNanos, Runnable task) {
+        time.schedule(delayNanos, () -> run(task));
     }
 
     /** Opens a storage engine in this process. */
-    public SimulatedShard open(
+    public SimulatedShard openShard(
             SimulatedDisk disk,
             Partitioner partitioner,
             StorageSettings settings,
             long syncNanos,
-            RandomGenerator forDisk) {
-        SimulatedShard.World world =
-                new SimulatedShard.World(
-                        this, this::later, this::nanos, this::wallMillis, () -> syncNanos, forDisk);
-        return new SimulatedShard(disk, partitioner, settings, world);
+            RandomGenerator diskRandom) {
+        SimulatedShard.ShardEnvironment shardEnvironment =
+                new SimulatedShard.ShardEnvironment(
+                        this,
+                        this::runAfter,
+                        this::nanos,
+                        this::wallMillis,
+                        () -> syncNanos,
+                        diskRandom);
+        return new SimulatedShard(disk, partitioner, settings, shardEnvironment);
     }
 
     @Override
     public void post(Runnable task) {
-        later(0, task);
+        runAfter(0, task);
     }
 
     @Override
     public long nanos() {
-        return originNanos + clock.shownNanos(time.nanos());
+        return originNanos + drift.toLocalNanos(time.nanos());
     }
 
     @Override
@@ -132,26 +137,26 @@ public class FakeEnvironment implements Environment, Mailbox {
     }
 
     @Override
-    public final Timer after(long delayNanos, Runnable task) {
-        OneShot timer = new OneShot(task);
-        schedule(delayNanos, timer);
+    public final Timer schedule(long delayNanos, Runnable task) {
+        OneShotTimer timer = new OneShotTimer(task);
+        scheduleTimer(delayNanos, timer);
         return timer;
     }
 
     /**
      * Has the timer run when it is due. A simulation overrides this to inject faults of its own.
      */
-    protected void schedule(long delayNanos, OneShot timer) {
-        later(clock.realNanos(delayNanos), timer);
+    protected void scheduleTimer(long delayNanos, OneShotTimer timer) {
+        runAfter(drift.toRealNanos(delayNanos), timer);
     }
 
     /** A timer that can be cancelled until its task runs, even while that waits in a mailbox. */
-    protected final class OneShot implements Timer, Runnable {
+    protected final class OneShotTimer implements Timer, Runnable {
 
         private final Runnable task;
         private boolean isPending = true;
 
-        private OneShot(Runnable task) {
+        private OneShotTimer(Runnable task) {
             this.task = task;
         }
 

@@ -22,7 +22,8 @@ public final class Frames {
     /** Decodes what {@link #encode} returned. */
     public static Message decode(byte[] bytes) {
         try {
-            return ((MessageCodec.Known) MessageCodec.decode(bytes, 0, bytes.length)).message();
+            return ((MessageCodec.KnownMessage) MessageCodec.decode(bytes, 0, bytes.length))
+                    .message();
         } catch (MalformedException e) {
             throw new IllegalStateException(e);
         }

@@ -15,15 +15,15 @@ public final class Network {
 
     private final VirtualTime time;
     private final SplittableRandom random;
-    private final Set<Cut> cuts = new HashSet<>();
+    private final Set<Link> blockedLinks = new HashSet<>();
     private final Set<NodeId> isolated = new TreeSet<>();
     private LongSupplier delayNanos = () -> 0;
     private long loopbackNanos;
-    private double loss;
-    private double duplication;
+    private double lossRate;
+    private double duplicationRate;
 
     /** A one-way network partition between two nodes. The reverse direction is a separate cut. */
-    private record Cut(NodeId from, NodeId to) {}
+    private record Link(NodeId from, NodeId to) {}
 
     /** A network that has no delay and no faults until they are set. */
     public Network(VirtualTime time, SplittableRandom random) {
@@ -48,39 +48,39 @@ public final class Network {
     }
 
     /** Sets the share of messages that are lost, and the share of the rest that arrive twice. */
-    public void setFaults(double lost, double duplicated) {
-        loss = lost;
-        duplication = duplicated;
+    public void setFaults(double newLossRate, double newDuplicationRate) {
+        lossRate = newLossRate;
+        duplicationRate = newDuplicationRate;
     }
 
     /** Runs the arrival later, unless the message is lost. One to the sender itself never is. */
-    public void send(NodeId from, NodeId to, Runnable arrival) {
+    public void send(NodeId from, NodeId to, Runnable onArrival) {
         if (from.equals(to)) {
-            time.later(loopbackNanos, arrival);
-        } else if (!isCut(from, to) && !drops()) {
-            deliver(arrival);
+            time.schedule(loopbackNanos, onArrival);
+        } else if (!isBlocked(from, to) && !shouldDropNext()) {
+            deliver(onArrival);
         }
     }
 
     /** Delivers a message that is not lost. */
-    public void deliver(Runnable arrival) {
-        for (int left = copies(); left > 0; left--) {
-            time.later(delayNanos(), arrival);
+    public void deliver(Runnable onArrival) {
+        for (int remaining = nextDeliveryCount(); remaining > 0; remaining--) {
+            time.schedule(nextDelayNanos(), onArrival);
         }
     }
 
     /** Draws whether the next message is lost. */
-    public boolean drops() {
-        return random.nextDouble() < loss;
+    public boolean shouldDropNext() {
+        return random.nextDouble() < lossRate;
     }
 
     /** Draws how often the next message arrives. */
-    public int copies() {
-        return random.nextDouble() < duplication ? 2 : 1;
+    public int nextDeliveryCount() {
+        return random.nextDouble() < duplicationRate ? 2 : 1;
     }
 
     /** Draws how long the next message takes. */
-    public long delayNanos() {
+    public long nextDelayNanos() {
         return delayNanos.getAsLong();
     }
 
@@ -93,29 +93,30 @@ public final class Network {
         return isolated;
     }
 
-    public boolean isCut(NodeId from, NodeId to) {
-        return cuts.contains(new Cut(from, to)) || isolated.contains(from) != isolated.contains(to);
+    public boolean isBlocked(NodeId from, NodeId to) {
+        return blockedLinks.contains(new Link(from, to))
+                || isolated.contains(from) != isolated.contains(to);
     }
 
-    public void cut(NodeId from, NodeId to) {
+    public void block(NodeId from, NodeId to) {
         if (!from.equals(to)) {
-            cuts.add(new Cut(from, to));
+            blockedLinks.add(new Link(from, to));
         }
     }
 
     /** The two hear each other again. */
-    public void join(NodeId one, NodeId other) {
-        cuts.remove(new Cut(one, other));
-        cuts.remove(new Cut(other, one));
+    public void reconnect(NodeId first, NodeId second) {
+        blockedLinks.remove(new Link(first, second));
+        blockedLinks.remove(new Link(second, first));
     }
 
-    public boolean hasCuts() {
-        return !cuts.isEmpty() || !isolated.isEmpty();
+    public boolean isPartitioned() {
+        return !blockedLinks.isEmpty() || !isolated.isEmpty();
     }
 
     /** Ends every partition. */
-    public void mend() {
-        cuts.clear();
+    public void heal() {
+        blockedLinks.clear();
         isolated.clear();
     }
 }

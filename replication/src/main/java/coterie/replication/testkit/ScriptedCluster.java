@@ -8,7 +8,7 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.strong.rollback.RollbackInputs;
 import coterie.replication.strong.rollback.RunHistory;
 import coterie.replication.transport.message.Message;
@@ -23,7 +23,7 @@ import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.storage.Merge;
 import coterie.storage.RecordLookup;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.Update;
@@ -62,22 +62,22 @@ public final class ScriptedCluster {
     private final VirtualTime time = new VirtualTime();
     private final Network network = new Network(time, HOP_NANOS);
     private final SortedMap<NodeId, SimulatedDisk> disks = new TreeMap<>();
-    private final SortedMap<NodeId, byte[]> lives = new TreeMap<>();
-    private final SortedMap<NodeId, Long> identities = new TreeMap<>();
-    private final SortedMap<NodeId, RunningNode> actors = new TreeMap<>();
-    private final Set<NodeId> silent = new TreeSet<>();
+    private final SortedMap<NodeId, byte[]> runHistories = new TreeMap<>();
+    private final SortedMap<NodeId, Long> fileIdentities = new TreeMap<>();
+    private final SortedMap<NodeId, RunningNode> runningNodes = new TreeMap<>();
+    private final Set<NodeId> isolated = new TreeSet<>();
     private final List<Event> events = new ArrayList<>();
-    private final SentMessages spoken = new SentMessages();
-    private BiPredicate<NodeId, Message> onArrival = (_, _) -> true;
+    private final SentMessages sentMessages = new SentMessages();
+    private BiPredicate<NodeId, Message> messageFilter = (_, _) -> true;
     private StorageSettings storage =
-            StorageSettings.defaults(1).withReserveBytes(0).withHintBytes(1 << 20);
-    private ClusterMetadata agreed;
+            StorageSettings.defaults(1).withReserveBytes(0).withMaxHintBytes(1 << 20);
+    private ClusterMetadata metadata;
 
     /** A cluster of so many nodes, all of which run. */
     public ScriptedCluster(int nodes, int partitions) {
         List<Member> members =
                 IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList();
-        agreed = ClusterMetadata.initial(Ring.initial(members, partitions));
+        metadata = ClusterMetadata.initial(Ring.initial(members, partitions));
         members.forEach(member -> start(member.id().value()));
     }
 
@@ -91,66 +91,66 @@ public final class ScriptedCluster {
         private final SimulatedShard shard;
         private final Node node;
         private final FakeEnvironment environment =
-                new FakeEnvironment(time, new SplittableRandom(time.planned()), this::send);
+                new FakeEnvironment(time, new SplittableRandom(time.scheduledCount()), this::send);
 
         RunningNode(NodeId self) {
             this.self = self;
-            SplittableRandom forDisk = new SplittableRandom(time.planned());
+            SplittableRandom diskRandom = new SplittableRandom(time.scheduledCount());
             shard =
-                    environment.open(
+                    environment.openShard(
                             disks.computeIfAbsent(self, _ -> new SimulatedDisk()),
                             membership().ring().partitioner(),
                             storage,
                             SYNC_NANOS,
-                            forDisk);
+                            diskRandom);
             NodeSettings settings =
                     new NodeSettings(
-                            NodeSettings.DEFAULT.siblings(),
+                            NodeSettings.DEFAULT.siblingLimits(),
                             NodeSettings.DEFAULT.probeIntervalNanos(),
-                            NodeSettings.DEFAULT.requestsInFlight(),
+                            NodeSettings.DEFAULT.maxRequestsInFlight(),
                             HintSettings.DEFAULT,
                             new RepairSettings(false, 3_600_000, TOMBSTONE_MIN_AGE_MILLIS),
                             1L << 40);
             node =
                     new Node(
                             self,
-                            agreed,
+                            metadata,
                             settings,
                             List.of(
-                                    new ShardParts(
+                                    new ShardDependencies(
                                             environment, environment, shard.engine(), events::add)),
                             null,
                             new RollbackInputs(
                                     environment.random().nextLong(),
-                                    livesOf(self),
-                                    identities.getOrDefault(self, 1L),
+                                    runHistoryOf(self),
+                                    fileIdentities.getOrDefault(self, 1L),
                                     this::save));
         }
 
-        private void save(byte[] state, Runnable durable) {
-            environment.later(SYNC_NANOS, () -> lives.put(self, state));
-            environment.later(SYNC_NANOS, durable);
+        private void save(byte[] state, Runnable onDurable) {
+            environment.runAfter(SYNC_NANOS, () -> runHistories.put(self, state));
+            environment.runAfter(SYNC_NANOS, onDurable);
         }
 
         private void send(NodeId to, Message message) {
-            if (silent.contains(self) || silent.contains(to)) {
+            if (isolated.contains(self) || isolated.contains(to)) {
                 return;
             }
-            spoken.add(self, to, message);
+            sentMessages.add(self, to, message);
             network.send(
                     self,
                     to,
                     () -> {
-                        RunningNode there = actors.get(to);
-                        if (there != null && onArrival.test(to, message)) {
-                            there.node.peerListener().received(self, message);
+                        RunningNode recipient = runningNodes.get(to);
+                        if (recipient != null && messageFilter.test(to, message)) {
+                            recipient.node.peerListener().onMessage(self, message);
                         }
                     });
         }
     }
 
-    private RunHistory livesOf(NodeId self) {
-        byte[] bytes = lives.get(self);
+    private RunHistory runHistoryOf(NodeId self) {
+        byte[] bytes = runHistories.get(self);
         try {
             return bytes == null ? RunHistory.NONE : RunHistory.decode(bytes);
         } catch (MalformedException malformed) {
@@ -160,96 +160,97 @@ public final class ScriptedCluster {
 
     /** Starts a node on the disk that it has, or on an empty one. */
     public void start(String name) {
-        RunningNode actor = new RunningNode(id(name));
-        actors.values().forEach(other -> other.node.peerListener().connected(id(name)));
-        actors.put(id(name), actor);
-        actor.node.start();
+        RunningNode running = new RunningNode(id(name));
+        runningNodes.values().forEach(other -> other.node.peerListener().onConnected(id(name)));
+        runningNodes.put(id(name), running);
+        running.node.start();
     }
 
     /** Nodes that start from now on split Merkle tree leaves above so many records. */
     public void splitLeavesAbove(int records) {
-        storage = storage.withLeafRecords(records);
+        storage = storage.withRecordsPerLeaf(records);
     }
 
     /** Ends the node in order. */
     public void stop(String name) {
         engine(name).close(() -> {});
-        pass(10);
+        advanceMillis(10);
         crash(name);
     }
 
-    /** What is on the disk of a node, for {@link #putBack}. */
+    /** What is on the disk of a node, for {@link #restoreDirectory}. */
     @SuppressWarnings("ArrayRecordComponent") // handed on, compared by nobody
-    public record DirectoryCopy(SimulatedDisk disk, byte[] lives) {}
+    public record DirectoryCopy(SimulatedDisk disk, byte[] runHistory) {}
 
-    public DirectoryCopy copy(String name) {
-        return new DirectoryCopy(disk(name).copy(), Objects.requireNonNull(lives.get(id(name))));
+    public DirectoryCopy copyDirectory(String name) {
+        return new DirectoryCopy(
+                disk(name).copy(), Objects.requireNonNull(runHistories.get(id(name))));
     }
 
     /** Puts a copy in the place of what a node has that does not run. */
-    public void putBack(String name, DirectoryCopy copy) {
+    public void restoreDirectory(String name, DirectoryCopy copy) {
         disks.put(id(name), copy.disk().copy());
-        lives.put(id(name), copy.lives());
+        runHistories.put(id(name), copy.runHistory());
     }
 
     /** Gives a stopped node's files another identity, as copying them one by one does. */
-    public void copyFiles(String name) {
-        identities.put(id(name), identities.getOrDefault(id(name), 1L) + 1);
+    public void changeFileIdentity(String name) {
+        fileIdentities.put(id(name), fileIdentities.getOrDefault(id(name), 1L) + 1);
     }
 
     public void crash(String name) {
-        RunningNode gone = actor(name);
-        gone.environment.crash();
-        gone.shard.crash();
-        actors.remove(id(name));
-        actors.values().forEach(other -> other.node.peerListener().disconnected(id(name)));
+        RunningNode crashed = runningNode(name);
+        crashed.environment.crash();
+        crashed.shard.crash();
+        runningNodes.remove(id(name));
+        runningNodes.values().forEach(other -> other.node.peerListener().onDisconnected(id(name)));
     }
 
     /** Puts an empty disk in the place of that of a node that does not run. */
     public void wipe(String name) {
         disks.remove(id(name));
-        lives.remove(id(name));
+        runHistories.remove(id(name));
     }
 
     /** Damages the record, or else the register, that the node holds. */
-    public void damage(String name, Key key) {
-        if (actors.containsKey(id(name))) {
-            actor(name).shard.drain();
-            pass(20);
+    public void corrupt(String name, Key key) {
+        if (runningNodes.containsKey(id(name))) {
+            runningNode(name).shard.requestFlush();
+            advanceMillis(20);
         }
         SimulatedDisk disk = disk(name);
         byte[] row = KeyCodec.recordKey(membership().ring().partitioner().of(key), key);
-        if (!disk.corrupt(ShardTable.RECORDS, row) && !disk.corrupt(ShardTable.CELLS, row)) {
+        if (!disk.corrupt(ShardTable.RECORDS, row) && !disk.corrupt(ShardTable.REGISTERS, row)) {
             throw new IllegalArgumentException(name + " holds nothing of " + key);
         }
     }
 
     /** From now on nobody hears the node, and it hears nobody. */
-    public void silence(String name) {
-        silent.add(id(name));
-        actors.values().forEach(other -> other.node.peerListener().disconnected(id(name)));
-        actors.keySet().stream()
+    public void isolate(String name) {
+        isolated.add(id(name));
+        runningNodes.values().forEach(other -> other.node.peerListener().onDisconnected(id(name)));
+        runningNodes.keySet().stream()
                 .filter(other -> !other.equals(id(name)))
-                .forEach(actor(name).node.peerListener()::disconnected);
+                .forEach(runningNode(name).node.peerListener()::onDisconnected);
     }
 
     public void delayMessages(long millis) {
         network.setDelay(() -> millis * VirtualTime.MILLI);
     }
 
-    public void endSilence(String name) {
-        silent.remove(id(name));
-        actors.values().forEach(other -> other.node.peerListener().connected(id(name)));
-        actors.keySet().forEach(actor(name).node.peerListener()::connected);
+    public void reconnect(String name) {
+        isolated.remove(id(name));
+        runningNodes.values().forEach(other -> other.node.peerListener().onConnected(id(name)));
+        runningNodes.keySet().forEach(runningNode(name).node.peerListener()::onConnected);
     }
 
     /** From now on a message that arrives is heard only where this is true. */
-    public void onArrival(BiPredicate<NodeId, Message> hears) {
-        onArrival = hears;
+    public void setMessageFilter(BiPredicate<NodeId, Message> filter) {
+        messageFilter = filter;
     }
 
-    private RunningNode actor(String name) {
-        return Objects.requireNonNull(actors.get(id(name)), name + " does not run");
+    private RunningNode runningNode(String name) {
+        return Objects.requireNonNull(runningNodes.get(id(name)), name + " does not run");
     }
 
     public SimulatedDisk disk(String name) {
@@ -257,7 +258,7 @@ public final class ScriptedCluster {
     }
 
     public Node node(String name) {
-        return actor(name).node;
+        return runningNode(name).node;
     }
 
     public StorageEngine engine(String name) {
@@ -265,11 +266,11 @@ public final class ScriptedCluster {
     }
 
     public SimulatedShard shard(String name) {
-        return actor(name).shard;
+        return runningNode(name).shard;
     }
 
-    public void pass(long millis) {
-        time.pass(millis);
+    public void advanceMillis(long millis) {
+        time.advanceMillis(millis);
     }
 
     /** Sets all wall clocks ahead at once, as a faulty time server does. */
@@ -278,63 +279,67 @@ public final class ScriptedCluster {
     }
 
     /** The cluster agrees on something, and all that run adopt it. */
-    public void agree(Command command) {
-        CommandResult applied = agreed.apply(command);
-        if (applied.rejected() != null) {
-            throw new IllegalArgumentException(command + ": " + applied.rejected());
+    public void applyMetadata(Command command) {
+        CommandResult applied = metadata.apply(command);
+        if (applied.rejection() != null) {
+            throw new IllegalArgumentException(command + ": " + applied.rejection());
         }
-        agreed = applied.state();
-        actors.values().forEach(actor -> actor.node.adopt(agreed));
+        metadata = applied.state();
+        runningNodes.values().forEach(running -> running.node.adopt(metadata));
     }
 
-    public void begin(RingChange change) {
-        agree(new Command.Begin(change, null));
-        pass(1);
+    public void beginRingChange(RingChange change) {
+        applyMetadata(new Command.Begin(change, null));
+        advanceMillis(1);
     }
 
     public void join(String name) {
-        begin(new RingChange.Join(Member.of(id(name))));
+        beginRingChange(new RingChange.Join(Member.of(id(name))));
     }
 
     /** The next step of the change is taken, whether or not anybody is ready. */
-    public void advance() {
-        agree(new Command.Advance(membership().epoch()));
-        pass(1);
+    public void advanceRingChange() {
+        applyMetadata(new Command.Advance(membership().epoch()));
+        advanceMillis(1);
     }
 
-    public void cancel() {
-        agree(new Command.Cancel());
-        pass(1);
+    public void cancelRingChange() {
+        applyMetadata(new Command.Cancel());
+        advanceMillis(1);
     }
 
     /** The cluster has heard that the node has dropped what it had to drop. */
-    public void dropped(String name) {
-        Epoch since = Objects.requireNonNull(membership().dropping().get(id(name)));
-        agree(new Command.Dropped(id(name), since));
-        pass(1);
+    public void confirmDropped(String name) {
+        Epoch dropEpoch = Objects.requireNonNull(membership().pendingDrops().get(id(name)));
+        applyMetadata(new Command.Dropped(id(name), dropEpoch));
+        advanceMillis(1);
     }
 
     /** Every member is told that all have come to this epoch. */
-    public void allMayFetch() {
-        actors.values().forEach(actor -> actor.node.mayFetch(membership().epoch()));
-        pass(1);
+    public void allowTransfers() {
+        runningNodes.values().forEach(running -> running.node.allowFetching(membership().epoch()));
+        advanceMillis(1);
     }
 
     public Membership membership() {
-        return agreed.membership();
+        return metadata.membership();
     }
 
-    public TransferStatus status(String name) {
+    public TransferStatus transferStatus(String name) {
         return node(name).transfers().getFirst();
     }
 
     /** How many new replicas are not made yet, at all nodes that run. */
     public int fetchesLeft() {
-        return actors.keySet().stream().mapToInt(name -> status(name.value()).fetchesLeft()).sum();
+        return runningNodes.keySet().stream()
+                .mapToInt(name -> transferStatus(name.value()).fetchesLeft())
+                .sum();
     }
 
     public int dropsLeft() {
-        return actors.keySet().stream().mapToInt(name -> status(name.value()).dropsLeft()).sum();
+        return runningNodes.keySet().stream()
+                .mapToInt(name -> transferStatus(name.value()).dropsLeft())
+                .sum();
     }
 
     /** How often something happened at any node. */
@@ -342,50 +347,53 @@ public final class ScriptedCluster {
         return events.stream().filter(event::equals).count();
     }
 
-    public <M extends Message> List<M> said(String from, Class<M> kind) {
-        return spoken.by(id(from), kind);
+    public <M extends Message> List<M> sentBy(String from, Class<M> kind) {
+        return sentMessages.sentBy(id(from), kind);
     }
 
     /** Frees the memory of the messages sent so far. */
-    public void forgetMessages() {
-        spoken.clear();
+    public void clearSentMessages() {
+        sentMessages.clear();
     }
 
     public NodeId senderOf(Message message) {
-        return spoken.senderOf(message);
+        return sentMessages.senderOf(message);
     }
 
     /** Stores something at one node alone. */
-    public void store(String name, Key key, Siblings siblings, int copies) {
-        update(name, new Slot.Own(key), new Merge(new SharedRecord(siblings, copies), false));
+    public void store(String name, Key key, Siblings siblings, int replicaCount) {
+        update(
+                name,
+                new Slot.LocalReplica(key),
+                new Merge(new ReplicatedRecord(siblings, replicaCount), false));
     }
 
     /** Applies an update at a node, and waits until it is durable. */
     public void update(String name, Slot slot, Update update) {
-        List<UpdateOutcome> heard = new ArrayList<>();
-        engine(name).update(slot, update, heard::add);
-        for (int tries = 0; heard.isEmpty() && tries < 100; tries++) {
-            pass(5);
+        List<UpdateOutcome> results = new ArrayList<>();
+        engine(name).update(slot, update, results::add);
+        for (int tries = 0; results.isEmpty() && tries < 100; tries++) {
+            advanceMillis(5);
         }
-        if (!(heard.getFirst() instanceof UpdateOutcome.Durable)) {
-            throw new IllegalStateException(heard.toString());
+        if (!(results.getFirst() instanceof UpdateOutcome.Durable)) {
+            throw new IllegalStateException(results.toString());
         }
     }
 
-    public RecordLookup held(String name, Key key) {
-        List<RecordLookup> heard = new ArrayList<>();
-        engine(name).read(key, heard::add);
-        pass(5);
-        return heard.getFirst();
+    public RecordLookup readLocal(String name, Key key) {
+        List<RecordLookup> results = new ArrayList<>();
+        engine(name).read(key, results::add);
+        advanceMillis(5);
+        return results.getFirst();
     }
 
-    public boolean holds(NodeId node, Key key) {
-        return held(node.value(), key) instanceof RecordLookup.Found;
+    public boolean hasRecord(NodeId node, Key key) {
+        return readLocal(node.value(), key) instanceof RecordLookup.Found;
     }
 
     /** All that may hold copies of the key by a ring, in their order. */
-    public static List<NodeId> list(Ring ring, Key key) {
-        return primaries(ring, key, IncomingReplica.PLACES);
+    public static List<NodeId> possibleReplicas(Ring ring, Key key) {
+        return primaries(ring, key, IncomingReplica.MAX_REPLICAS);
     }
 
     /** The first n of the preference list of a ring. */
@@ -394,8 +402,8 @@ public final class ScriptedCluster {
     }
 
     /** The ring to which the change in progress leads, or the settled one. */
-    public Ring next() {
-        var change = membership().undertaking();
-        return change == null ? membership().ring() : change.next();
+    public Ring targetRing() {
+        var change = membership().pendingChange();
+        return change == null ? membership().ring() : change.targetRing();
     }
 }

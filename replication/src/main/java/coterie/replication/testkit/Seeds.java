@@ -11,7 +11,7 @@ public record Seeds(long first, long last) implements Iterable<Long> {
     private static final Pattern RANGE = Pattern.compile("(\\d{1,18})(?:\\.\\.(\\d{1,18}))?");
 
     /** The seeds of a long test: those of {@code -Dseeds=FIRST..LAST}, or else 1 to the count. */
-    public static Seeds ofLongRun(long count) {
+    public static Seeds fromPropertyOrFirst(long count) {
         return parse(System.getProperty("seeds", "1.." + count));
     }
 
@@ -30,7 +30,7 @@ public record Seeds(long first, long last) implements Iterable<Long> {
     }
 
     /** The seeds that follow these, up to the given one. */
-    public Seeds followingUpTo(long end) {
+    public Seeds nextRangeEndingAt(long end) {
         return new Seeds(last + 1, end);
     }
 

@@ -31,7 +31,9 @@ public enum TransactionWorkload {
 
     /** Few, so that clients meet. */
     public static final List<Key> KEYS =
-            Stream.of("a", "b", "c").map(name -> Key.of("several", name.getBytes(UTF_8))).toList();
+            Stream.of("a", "b", "c")
+                    .map(keyName -> Key.of("several", keyName.getBytes(UTF_8)))
+                    .toList();
 
     /** Each in turn. */
     public static TransactionWorkload of(long number) {
@@ -39,19 +41,21 @@ public enum TransactionWorkload {
     }
 
     /** The parts of the next transaction, by the last snapshot. */
-    public List<Part> draw(RandomGenerator random, long name, Map<Key, Found> seen) {
+    public List<Part> nextTransaction(
+            RandomGenerator random, long writerId, Map<Key, Found> snapshot) {
         List<Key> keys = new ArrayList<>(this == WRITE_SKEW ? KEYS.subList(0, 2) : KEYS);
         Collections.shuffle(keys, random);
-        Key one = keys.get(0);
-        Key other = keys.get(1);
+        Key first = keys.get(0);
+        Key second = keys.get(1);
         return switch (this) {
-            case BANK -> List.of(add(one, -1, name, seen), add(other, 1, name, seen));
+            case BANK ->
+                    List.of(add(first, -1, writerId, snapshot), add(second, 1, writerId, snapshot));
             case WRITE_SKEW ->
-                    seen.containsKey(one)
-                            ? List.of(add(one, -1, name, seen))
+                    snapshot.containsKey(first)
+                            ? List.of(add(first, -1, writerId, snapshot))
                             : List.of(
-                                    add(one, 1, name, seen),
-                                    new Part(other, Condition.Absent.ABSENT, null));
+                                    add(first, 1, writerId, snapshot),
+                                    new Part(second, Condition.Absent.ABSENT, null));
             case MIXED ->
                     keys.stream()
                             .limit(random.nextInt(1, 4))
@@ -59,43 +63,46 @@ public enum TransactionWorkload {
                                     new Part(
                                             key,
                                             random.nextInt(3) == 0
-                                                    ? asSeen(seen.get(key))
+                                                    ? unchangedSince(snapshot.get(key))
                                                     : Condition.Always.ALWAYS,
                                             random.nextInt(5) == 0
                                                     ? null
-                                                    : value(name, random.nextInt(4))))
+                                                    : value(writerId, random.nextInt(4))))
                             .toList();
         };
     }
 
-    private static Part add(Key key, int amount, long name, Map<Key, Found> seen) {
-        return new Part(key, asSeen(seen.get(key)), value(name, word(seen.get(key), 1) + amount));
+    private static Part add(Key key, int amount, long writerId, Map<Key, Found> snapshot) {
+        return new Part(
+                key,
+                unchangedSince(snapshot.get(key)),
+                value(writerId, numberAt(snapshot.get(key), 1) + amount));
     }
 
-    private static Condition asSeen(@Nullable Found found) {
+    private static Condition unchangedSince(@Nullable Found found) {
         return found == null ? Condition.Absent.ABSENT : new Condition.Unchanged(found.version());
     }
 
-    private static Value value(long name, long number) {
+    private static Value value(long writerId, long number) {
         return number == 0
                 ? Tombstone.TOMBSTONE
-                : new Content("text/plain", (name + " " + number).getBytes(UTF_8));
+                : new Content("text/plain", (writerId + " " + number).getBytes(UTF_8));
     }
 
     /** The name of a value's writer, or 0 for no value. */
     public static long writerOf(@Nullable Found found) {
-        return word(found, 0);
+        return numberAt(found, 0);
     }
 
-    private static long word(@Nullable Found found, int index) {
+    private static long numberAt(@Nullable Found found, int index) {
         return found == null
                 ? 0
                 : Long.parseLong(new String(found.content().bytes(), UTF_8).split(" ", -1)[index]);
     }
 
     /** Whether a snapshot of all keys may show this. */
-    public boolean allows(Map<Key, Found> values) {
-        long sum = values.values().stream().mapToLong(found -> word(found, 1)).sum();
+    public boolean satisfiesInvariant(Map<Key, Found> values) {
+        long sum = values.values().stream().mapToLong(found -> numberAt(found, 1)).sum();
         return switch (this) {
             case BANK -> sum == 0;
             case WRITE_SKEW -> sum <= 1;

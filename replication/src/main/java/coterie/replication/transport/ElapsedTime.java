@@ -20,57 +20,59 @@ import org.jspecify.annotations.Nullable;
 public final class ElapsedTime {
 
     /** {@code CLOCK_BOOTTIME}. */
-    private static final int LINUX = 7;
+    private static final int LINUX_CLOCK_ID = 7;
 
     /** {@code CLOCK_MONOTONIC_RAW}, which goes on in sleep there. */
-    private static final int MACOS = 4;
+    private static final int MACOS_CLOCK_ID = 4;
 
-    private static final int NONE = -1;
+    private static final int NO_CLOCK_ID = -1;
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-    private static final int CLOCK = clockOf(System.getProperty("os.name", ""));
-    private static final @Nullable MethodHandle READ = CLOCK == NONE ? null : reader();
+    private static final int CLOCK_ID = clockIdOf(System.getProperty("os.name", ""));
+    private static final @Nullable MethodHandle CLOCK_GETTIME =
+            CLOCK_ID == NO_CLOCK_ID ? null : linkClockGettime();
 
     /** Where the system writes its {@code timespec}: two numbers, of seconds and nanoseconds. */
-    private static final ThreadLocal<MemorySegment> TIME =
+    private static final ThreadLocal<MemorySegment> TIMESPEC =
             ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(ValueLayout.JAVA_LONG, 2));
 
     private ElapsedTime() {}
 
-    static int clockOf(String system) {
-        String name = system.toLowerCase(Locale.ROOT);
+    static int clockIdOf(String osName) {
+        String name = osName.toLowerCase(Locale.ROOT);
         if (name.startsWith("linux")) {
-            return LINUX;
+            return LINUX_CLOCK_ID;
         }
-        return name.startsWith("mac") ? MACOS : NONE;
+        return name.startsWith("mac") ? MACOS_CLOCK_ID : NO_CLOCK_ID;
     }
 
     @SuppressWarnings("restricted") // the launcher grants native access, which LMDB needs as well
-    private static @Nullable MethodHandle reader() {
+    private static @Nullable MethodHandle linkClockGettime() {
         Linker linker = Linker.nativeLinker();
         FunctionDescriptor signature =
                 FunctionDescriptor.of(
                         ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS);
         return linker.defaultLookup()
                 .find("clock_gettime")
-                .map(at -> linker.downcallHandle(at, signature, Linker.Option.critical(false)))
+                .map(address ->
+                        linker.downcallHandle(address, signature, Linker.Option.critical(false)))
                 .orElse(null);
     }
 
     /** In nanoseconds; from any thread. */
     public static long nanos() {
-        if (READ == null) {
+        if (CLOCK_GETTIME == null) {
             return System.nanoTime();
         }
-        MemorySegment time = TIME.get();
-        int failure;
+        MemorySegment time = TIMESPEC.get();
+        int returnCode;
         try {
-            failure = (int) READ.invokeExact(CLOCK, time);
+            returnCode = (int) CLOCK_GETTIME.invokeExact(CLOCK_ID, time);
         } catch (Throwable impossible) {
             throw new IllegalStateException("clock_gettime cannot be called", impossible);
         }
-        if (failure != 0) {
-            throw new IllegalStateException("the system has no clock " + CLOCK);
+        if (returnCode != 0) {
+            throw new IllegalStateException("the system has no clock " + CLOCK_ID);
         }
         return time.getAtIndex(ValueLayout.JAVA_LONG, 0) * NANOS_PER_SECOND
                 + time.getAtIndex(ValueLayout.JAVA_LONG, 1);

@@ -19,29 +19,29 @@ final class FrameReader {
     static final int HANDSHAKE_LIMIT_BYTES = 4 << 10;
 
     /** What a reader keeps between frames; more is given back once a long frame is done. */
-    private static final int KEPT_BYTES = 64 << 10;
+    private static final int MAX_RETAINED_BYTES = 64 << 10;
 
     /** Receives the frames. */
-    interface Frames {
+    interface FrameHandler {
 
         /**
          * Takes the next frame.
          *
          * @param bytes holds the frame; good until the call returns
-         * @param from where the frame begins
+         * @param offset where the frame begins
          * @param length how many bytes it has, at least 1
          * @return whether to go on; false once the connection is done for
          */
-        boolean take(byte[] bytes, int from, int length) throws MalformedException;
+        boolean onFrame(byte[] bytes, int offset, int length) throws MalformedException;
     }
 
     private int limitBytes = HANDSHAKE_LIMIT_BYTES;
-    private byte[] held = new byte[HANDSHAKE_LIMIT_BYTES];
+    private byte[] buffer = new byte[HANDSHAKE_LIMIT_BYTES];
     private int start;
     private int end;
 
     /** Sets the longest frame from here on. */
-    void limit(int bytes) {
+    void setLimit(int bytes) {
         limitBytes = bytes;
     }
 
@@ -51,7 +51,7 @@ final class FrameReader {
      * @throws MalformedException where a frame is empty or too long, or whatever takes it says so;
      *     the reader is of no use any more
      */
-    void read(Buffer chunk, Frames frames) throws MalformedException {
+    void read(Buffer chunk, FrameHandler handler) throws MalformedException {
         append(chunk);
         while (end - start >= HEADER_BYTES) {
             int length = lengthAt(start);
@@ -66,58 +66,59 @@ final class FrameReader {
             if (end - start - HEADER_BYTES < length) {
                 return;
             }
-            int from = start + HEADER_BYTES;
-            start = from + length;
-            if (!frames.take(held, from, length)) {
+            int offset = start + HEADER_BYTES;
+            start = offset + length;
+            if (!handler.onFrame(buffer, offset, length)) {
                 return;
             }
         }
         if (start == end) {
             start = 0;
             end = 0;
-            if (held.length > KEPT_BYTES) {
-                held = new byte[HANDSHAKE_LIMIT_BYTES];
+            if (buffer.length > MAX_RETAINED_BYTES) {
+                buffer = new byte[HANDSHAKE_LIMIT_BYTES];
             }
         }
     }
 
     /** How much memory is held at the moment. */
-    int heldBytes() {
-        return held.length;
+    int bufferCapacity() {
+        return buffer.length;
     }
 
     private void append(Buffer chunk) {
         int length = chunk.length();
-        if (held.length - end < length) {
-            int waiting = end - start;
-            byte[] roomier =
-                    waiting + length <= held.length
-                            ? held
+        if (buffer.length - end < length) {
+            int unreadBytes = end - start;
+            byte[] target =
+                    unreadBytes + length <= buffer.length
+                            ? buffer
                             : new byte
                                     [Math.max(
-                                            waiting + length,
-                                            Math.min(2 * held.length, limitBytes + HEADER_BYTES))];
-            System.arraycopy(held, start, roomier, 0, waiting);
-            held = roomier;
+                                            unreadBytes + length,
+                                            Math.min(
+                                                    2 * buffer.length, limitBytes + HEADER_BYTES))];
+            System.arraycopy(buffer, start, target, 0, unreadBytes);
+            buffer = target;
             start = 0;
-            end = waiting;
+            end = unreadBytes;
         }
-        chunk.getBytes(held, end);
+        chunk.getBytes(buffer, end);
         end += length;
     }
 
     /** Writes a frame's length before it. */
-    static void putLength(byte[] bytes, int at, int length) {
-        bytes[at] = (byte) (length >>> 24);
-        bytes[at + 1] = (byte) (length >>> 16);
-        bytes[at + 2] = (byte) (length >>> 8);
-        bytes[at + 3] = (byte) length;
+    static void putLength(byte[] bytes, int offset, int length) {
+        bytes[offset] = (byte) (length >>> 24);
+        bytes[offset + 1] = (byte) (length >>> 16);
+        bytes[offset + 2] = (byte) (length >>> 8);
+        bytes[offset + 3] = (byte) length;
     }
 
-    private int lengthAt(int at) {
-        return (held[at] << 24)
-                | ((held[at + 1] & 0xFF) << 16)
-                | ((held[at + 2] & 0xFF) << 8)
-                | (held[at + 3] & 0xFF);
+    private int lengthAt(int offset) {
+        return (buffer[offset] << 24)
+                | ((buffer[offset + 1] & 0xFF) << 16)
+                | ((buffer[offset + 2] & 0xFF) << 8)
+                | (buffer[offset + 3] & 0xFF);
     }
 }

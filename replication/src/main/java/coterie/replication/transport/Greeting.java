@@ -11,37 +11,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's description of itself in a handshake.
  *
- * @param founded the cluster's bootstrap id
+ * @param bootstrapId the cluster's bootstrap id
  * @param node its name
- * @param loop the index of the sending event loop, from 0
- * @param loops the number of its event loops
+ * @param loopIndex the index of the sending event loop, from 0
+ * @param loopCount the number of its event loops
  * @param incarnations those of its storage shards, in the shards' order
  * @param epoch its ring epoch
  * @param peerAddress its address for peers
  * @param httpAddress its address for clients
- * @param frameBytes the longest frame that it accepts
+ * @param maxFrameBytes the longest frame that it accepts
  * @param features a bit for each optional feature; unknown bits are ignored
  * @param initialMembers the fingerprint of its list of initial members
- * @param life the random id of this run of its process, or 0 if omitted
+ * @param runId the random id of this run of its process, or 0 if omitted
  * @param clusterId the cluster's unique id from the metadata, or null if unknown
  */
 record Greeting(
-        ClusterId founded,
+        ClusterId bootstrapId,
         NodeId node,
-        int loop,
-        int loops,
+        int loopIndex,
+        int loopCount,
         List<Long> incarnations,
         Epoch epoch,
         HostPort peerAddress,
         HostPort httpAddress,
-        int frameBytes,
+        int maxFrameBytes,
         long features,
         InitialMemberFingerprint initialMembers,
-        long life,
+        long runId,
         @Nullable ClusterId clusterId) {
 
     /** The feature bit of a node that runs with {@code upgrade.hold}. */
-    static final long HOLDS_UPGRADE = 4;
+    static final long UPGRADE_HOLD_BIT = 4;
 
     /** The feature bits of this build. */
     static final long FEATURES = featuresOf(ClusterVersion.LATEST);
@@ -52,26 +52,26 @@ record Greeting(
 
     /** Of a node that says no more than one of the first version. */
     Greeting(
-            ClusterId founded,
+            ClusterId bootstrapId,
             NodeId node,
-            int loop,
-            int loops,
+            int loopIndex,
+            int loopCount,
             List<Long> incarnations,
             Epoch epoch,
             HostPort peerAddress,
             HostPort httpAddress,
-            int frameBytes,
+            int maxFrameBytes,
             long features) {
         this(
-                founded,
+                bootstrapId,
                 node,
-                loop,
-                loops,
+                loopIndex,
+                loopCount,
                 incarnations,
                 epoch,
                 peerAddress,
                 httpAddress,
-                frameBytes,
+                maxFrameBytes,
                 features,
                 InitialMemberFingerprint.UNKNOWN,
                 0,
@@ -96,7 +96,7 @@ record Greeting(
     ClusterVersion acceptedVersion() {
         ClusterVersion accepted = ClusterVersion.V0_1;
         for (ClusterVersion version : ClusterVersion.values()) {
-            if (supports(version) && (features & HOLDS_UPGRADE) == 0) {
+            if (supports(version) && (features & UPGRADE_HOLD_BIT) == 0) {
                 accepted = version;
             }
         }

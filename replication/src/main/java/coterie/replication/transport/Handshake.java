@@ -29,81 +29,82 @@ final class Handshake {
 
     private final PeerSettings settings;
     private final Peers peers;
-    private final int loops;
+    private final int loopCount;
     private final Supplier<List<Long>> incarnations;
     private final Supplier<Epoch> epoch;
 
     Handshake(
             PeerSettings settings,
             Peers peers,
-            int loops,
+            int loopCount,
             Supplier<List<Long>> incarnations,
             Supplier<Epoch> epoch) {
         this.settings = settings;
         this.peers = peers;
-        this.loops = loops;
+        this.loopCount = loopCount;
         this.incarnations = incarnations;
         this.epoch = epoch;
     }
 
     /** The result of a handshake. */
-    sealed interface Verdict {}
+    sealed interface Result {}
 
     /** Both sides accept the connection, and use the lower of their versions. */
-    record Accepted(Greeting greeting, ProtocolVersion version) implements Verdict {}
+    record Accepted(Greeting greeting, ProtocolVersion version) implements Result {}
 
     /**
      * The other side is not a peer, and has sent a single request. The response uses this version.
      */
-    record Asked(Buffer request, ProtocolVersion version) implements Verdict {}
+    record NonMemberRequest(Buffer request, ProtocolVersion version) implements Result {}
 
     /** This node rejects the peer. */
-    record Refused(RejectionReason reason, String detail) implements Verdict {}
+    record Rejected(RejectionReason reason, String detail) implements Result {}
 
     /** The peer rejects this node. */
-    record RefusedByPeer(RejectionReason reason, String detail) implements Verdict {}
+    record RejectedByPeer(RejectionReason reason, String detail) implements Result {}
 
     /** What this node says when it has opened a connection. */
-    Buffer hello(int loop) {
-        return greeting(HandshakeFrame.HELLO, ProtocolVersion.CURRENT, loop);
+    Buffer hello(int loopIndex) {
+        return encodeGreeting(HandshakeFrame.HELLO, ProtocolVersion.CURRENT, loopIndex);
     }
 
     /** What it answers to one whom it accepts, with the version that both will speak. */
-    Buffer welcome(Accepted accepted, int loop) {
-        return greeting(HandshakeFrame.WELCOME, accepted.version(), loop);
+    Buffer welcome(Accepted accepted, int loopIndex) {
+        return encodeGreeting(HandshakeFrame.WELCOME, accepted.version(), loopIndex);
     }
 
-    private Buffer greeting(int kind, ProtocolVersion version, int loop) {
-        Output out = HandshakeFrame.begin(kind, version);
+    private Buffer encodeGreeting(int kind, ProtocolVersion version, int loopIndex) {
+        Output out = HandshakeFrame.writeHeader(kind, version);
         out.text(settings.clusterId().value());
         out.text(settings.self().value());
-        out.u8(loop);
-        out.u16(loops);
-        List<Long> shards = incarnations.get();
-        out.varint(shards.size());
-        shards.forEach(out::u64);
+        out.u8(loopIndex);
+        out.u16(loopCount);
+        List<Long> shardIncarnations = incarnations.get();
+        out.varint(shardIncarnations.size());
+        shardIncarnations.forEach(out::u64);
         out.u64(epoch.get().value());
         out.text(settings.advertised().toString());
         out.text(settings.httpAdvertised().toString());
         out.u32(settings.limits().frameBytes());
-        out.u64(Greeting.FEATURES | (settings.holdsUpgrade() ? Greeting.HOLDS_UPGRADE : 0));
-        InitialMemberFingerprint.of(settings.initialMembers()).put(out);
-        out.u64(settings.life());
-        ClusterId own = peers.cluster();
-        out.text(own == null ? "" : own.value());
+        out.u64(Greeting.FEATURES | (settings.holdsUpgrade() ? Greeting.UPGRADE_HOLD_BIT : 0));
+        InitialMemberFingerprint.of(settings.initialMembers()).write(out);
+        out.u64(settings.runId());
+        ClusterId clusterId = peers.clusterId();
+        out.text(clusterId == null ? "" : clusterId.value());
         return HandshakeFrame.framed(out);
     }
 
     /** Reads a hello and judges who says it, or reads a request. */
-    Verdict judge(byte[] bytes, int from, int length) throws MalformedException {
-        return read(HandshakeFrame.HELLO, bytes, from, length);
+    Result readHello(byte[] bytes, int offset, int length) throws MalformedException {
+        return read(HandshakeFrame.HELLO, bytes, offset, length);
     }
 
     /** Reads the answer to this node's hello, which the expected node should have given. */
-    Verdict answer(NodeId expected, byte[] bytes, int from, int length) throws MalformedException {
-        Verdict verdict = read(HandshakeFrame.WELCOME, bytes, from, length);
-        if (verdict instanceof Accepted accepted && !accepted.greeting().node().equals(expected)) {
-            return new Refused(
+    Result readWelcome(NodeId expected, byte[] bytes, int offset, int length)
+            throws MalformedException {
+        Result result = read(HandshakeFrame.WELCOME, bytes, offset, length);
+        if (result instanceof Accepted accepted && !accepted.greeting().node().equals(expected)) {
+            return new Rejected(
                     RejectionReason.OTHER_NODE,
                     "node "
                             + accepted.greeting().node()
@@ -111,59 +112,66 @@ final class Handshake {
                             + expected
                             + " was expected");
         }
-        return verdict;
+        return result;
     }
 
-    private Verdict read(int wanted, byte[] bytes, int from, int length) throws MalformedException {
-        Input in = new Input(bytes, from, length);
+    private Result read(int expectedKind, byte[] bytes, int offset, int length)
+            throws MalformedException {
+        Input in = new Input(bytes, offset, length);
         HandshakeFrame frame = HandshakeFrame.read(in);
         int kind = frame.kind();
         ProtocolVersion version = frame.version();
         if (kind == HandshakeFrame.REJECTION) {
             return HandshakeFrame.readRejection(in);
         }
-        boolean asks = kind == HandshakeFrame.ASK && wanted == HandshakeFrame.HELLO;
-        if (kind != wanted && !asks) {
+        boolean isNonMemberRequest =
+                kind == HandshakeFrame.REQUEST && expectedKind == HandshakeFrame.HELLO;
+        if (kind != expectedKind && !isNonMemberRequest) {
             throw new MalformedException(
-                    "a handshake of kind " + kind + " where " + wanted + " is expected");
+                    "a handshake of kind " + kind + " where " + expectedKind + " is expected");
         }
         if (!version.isCompatibleWith(ProtocolVersion.CURRENT)) {
-            return new Refused(
+            return new Rejected(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "protocol "
                             + version
                             + " is incompatible with protocol "
                             + ProtocolVersion.CURRENT);
         }
-        return asks
-                ? new Asked(Buffer.buffer(NonMemberFrame.read(in)), spoken(version))
-                : judge(readGreeting(in), version);
+        return isNonMemberRequest
+                ? new NonMemberRequest(
+                        Buffer.buffer(NonMemberFrame.readPayload(in)), negotiate(version))
+                : validate(readGreeting(in), version);
     }
 
     /** The version that both sides can speak. */
-    private static ProtocolVersion spoken(ProtocolVersion theirs) {
+    private static ProtocolVersion negotiate(ProtocolVersion remoteVersion) {
         return new ProtocolVersion(
-                theirs.major(), Math.min(theirs.minor(), ProtocolVersion.CURRENT.minor()));
+                remoteVersion.major(),
+                Math.min(remoteVersion.minor(), ProtocolVersion.CURRENT.minor()));
     }
 
-    private Verdict judge(Greeting greeting, ProtocolVersion version) {
+    private Result validate(Greeting greeting, ProtocolVersion version) {
         NodeId node = greeting.node();
-        ClusterId theirs = greeting.clusterId();
-        ClusterId ours = peers.cluster();
-        if (!greeting.founded().equals(settings.clusterId())) {
-            return otherCluster(node, greeting.founded(), settings.clusterId());
+        ClusterId remoteCluster = greeting.clusterId();
+        ClusterId localCluster = peers.clusterId();
+        if (!greeting.bootstrapId().equals(settings.clusterId())) {
+            return rejectOtherCluster(node, greeting.bootstrapId(), settings.clusterId());
         }
         // Whoever founds alone, and has lost its disk, gets a new id at once. Its own members are
         // strangers to it then, and are to tell it how far the cluster is.
-        boolean isStranger = peers.get(node) == null && !peers.isFormer(node);
-        if (theirs != null && ours != null && !theirs.equals(ours) && !isStranger) {
-            return otherCluster(node, theirs, ours);
+        boolean isUnknownNode = peers.get(node) == null && !peers.isFormerMember(node);
+        if (remoteCluster != null
+                && localCluster != null
+                && !remoteCluster.equals(localCluster)
+                && !isUnknownNode) {
+            return rejectOtherCluster(node, remoteCluster, localCluster);
         }
         if (node.equals(settings.self())) {
-            return new Refused(RejectionReason.SAME_NODE, "both sides are node " + node);
+            return new Rejected(RejectionReason.SAME_NODE, "both sides are node " + node);
         }
-        if (peers.isFormer(node)) {
-            return new Refused(
+        if (peers.isFormerMember(node)) {
+            return new Rejected(
                     RejectionReason.FORMER_MEMBER,
                     "node "
                             + node
@@ -171,35 +179,37 @@ final class Handshake {
         }
         Peer peer = peers.get(node);
         if (peer == null) {
-            return unknown(greeting);
+            return rejectUnknownNode(greeting);
         }
-        if (!greeting.supports(peers.version())) {
+        if (!greeting.supports(peers.requiredVersion())) {
             // It would pass over what is agreed on, the tokens among it.
-            return new Refused(
+            return new Rejected(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "node " + node + " runs an older version, and the cluster's upgrade is final");
         }
-        if (peer.isAnother(greeting.life())) {
-            return new Refused(
-                    RejectionReason.RUNS_TWICE,
+        if (peer.isConnectedToOtherRun(greeting.runId())) {
+            return new Rejected(
+                    RejectionReason.DUPLICATE_PROCESS,
                     "node %1$s is already running, and another process at %2$s also claims to be %1$s"
                             .formatted(node, greeting.peerAddress()));
         }
-        Refused rejected = theirs == null ? otherInitialMembers(greeting, ours != null) : null;
-        return rejected != null ? rejected : new Accepted(greeting, spoken(version));
+        Rejected rejected =
+                remoteCluster == null ? checkInitialMembers(greeting, localCluster != null) : null;
+        return rejected != null ? rejected : new Accepted(greeting, negotiate(version));
     }
 
-    private Refused otherCluster(NodeId node, ClusterId theirs, ClusterId ours) {
-        return new Refused(
+    private Rejected rejectOtherCluster(
+            NodeId node, ClusterId remoteCluster, ClusterId localCluster) {
+        return new Rejected(
                 RejectionReason.OTHER_CLUSTER,
                 "node "
                         + node
                         + " belongs to cluster "
-                        + theirs
+                        + remoteCluster
                         + ", and "
                         + settings.self()
                         + " to cluster "
-                        + ours);
+                        + localCluster);
     }
 
     /**
@@ -207,76 +217,84 @@ final class Handshake {
      * belongs elsewhere. Once the cluster has formed, whoever begins again may have been told where
      * its members are found by now.
      */
-    private @Nullable Refused otherInitialMembers(Greeting greeting, boolean hasFormed) {
-        Map.Entry<NodeId, HostPort> elsewhere =
+    private @Nullable Rejected checkInitialMembers(Greeting greeting, boolean hasFormed) {
+        Map.Entry<NodeId, HostPort> mismatch =
                 greeting.initialMembers().firstDifference(settings.initialMembers());
-        if (elsewhere == null
+        if (mismatch == null
                 || (hasFormed
-                        && greeting.initialMembers().firstDifference(initialMembersNow())
+                        && greeting.initialMembers()
+                                        .firstDifference(currentAddressesOfInitialMembers())
                                 == null)) {
             return null;
         }
-        return new Refused(
-                RejectionReason.OTHER_FOUNDERS,
+        return new Rejected(
+                RejectionReason.OTHER_INITIAL_MEMBERS,
                 "the cluster cannot form: --cluster must be the same list on each initial member, but node "
                         + greeting.node()
                         + " was given a different address for "
-                        + elsewhere.getKey()
+                        + mismatch.getKey()
                         + " than "
                         + settings.self()
                         + ", which was given "
-                        + elsewhere.getValue());
+                        + mismatch.getValue());
     }
 
-    private SortedMap<NodeId, HostPort> initialMembersNow() {
-        SortedMap<NodeId, HostPort> now = new TreeMap<>(settings.initialMembers());
-        now.replaceAll((initialMember, then) -> {
+    private SortedMap<NodeId, HostPort> currentAddressesOfInitialMembers() {
+        SortedMap<NodeId, HostPort> addresses = new TreeMap<>(settings.initialMembers());
+        addresses.replaceAll((initialMember, initialAddress) -> {
             Peer peer = peers.get(initialMember);
             return peer == null ? settings.advertised() : peer.address();
         });
-        return now;
+        return addresses;
     }
 
     /** Either the other one is no member, or this node has not heard yet that it is. */
-    private Refused unknown(Greeting greeting) {
+    private Rejected rejectUnknownNode(Greeting greeting) {
         NodeId node = greeting.node();
-        Epoch own = epoch.get();
-        boolean isAhead = greeting.epoch().compareTo(own) > 0;
+        Epoch localEpoch = epoch.get();
+        boolean isAhead = greeting.epoch().compareTo(localEpoch) > 0;
         if (isAhead) {
-            peers.ahead(node, greeting.epoch());
+            peers.notifyUnknownNodeWithNewerEpoch(node, greeting.epoch());
         }
-        return new Refused(
+        return new Rejected(
                 RejectionReason.UNKNOWN_NODE,
                 "node "
                         + node
                         + " is not a member of the cluster"
                         + (isAhead
                                 ? " as node %s knows it at epoch %s; but %s is at epoch %s"
-                                        .formatted(settings.self(), own, node, greeting.epoch())
+                                        .formatted(
+                                                settings.self(), localEpoch, node, greeting.epoch())
                                 : ""));
     }
 
     private static Greeting readGreeting(Input in) throws MalformedException {
         try {
-            ClusterId cluster = new ClusterId(in.text());
+            ClusterId bootstrapId = new ClusterId(in.text());
             NodeId node = new NodeId(in.text());
-            int loop = in.u8();
-            int loops = in.u16();
-            List<Long> shards = readIncarnations(in);
+            int loopIndex = in.u8();
+            int loopCount = in.u16();
+            List<Long> shardIncarnations = readIncarnations(in);
             Epoch epoch = new Epoch(in.u64());
             HostPort peerAddress = HostPort.parse(in.text());
             HostPort httpAddress = HostPort.parse(in.text());
             int frameBytes = in.u32();
-            if (loop >= loops || frameBytes < FrameReader.HANDSHAKE_LIMIT_BYTES) {
+            if (loopIndex >= loopCount || frameBytes < FrameReader.HANDSHAKE_LIMIT_BYTES) {
                 throw new MalformedException(
-                        "loop " + loop + " of " + loops + ", frames of " + frameBytes + " bytes");
+                        "loop "
+                                + loopIndex
+                                + " of "
+                                + loopCount
+                                + ", frames of "
+                                + frameBytes
+                                + " bytes");
             }
             return new Greeting(
-                    cluster,
+                    bootstrapId,
                     node,
-                    loop,
-                    loops,
-                    shards,
+                    loopIndex,
+                    loopCount,
+                    shardIncarnations,
                     epoch,
                     peerAddress,
                     httpAddress,
@@ -291,8 +309,8 @@ final class Handshake {
     }
 
     private static @Nullable ClusterId readCluster(Input in) throws MalformedException {
-        String own = in.remaining() == 0 ? "" : in.text();
-        return own.isEmpty() ? null : new ClusterId(own);
+        String clusterId = in.remaining() == 0 ? "" : in.text();
+        return clusterId.isEmpty() ? null : new ClusterId(clusterId);
     }
 
     private static List<Long> readIncarnations(Input in) throws MalformedException {
@@ -300,10 +318,10 @@ final class Handshake {
         if (count > ShardMap.MAX_SHARDS) {
             throw new MalformedException(count + " shards");
         }
-        List<Long> shards = new ArrayList<>(count);
+        List<Long> shardIncarnations = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            shards.add(in.u64());
+            shardIncarnations.add(in.u64());
         }
-        return shards;
+        return shardIncarnations;
     }
 }

@@ -18,11 +18,11 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     static final int HELLO = 1;
     static final int WELCOME = 2;
     static final int REJECTION = 3;
-    static final int ASK = 4;
-    static final int ANSWER = 5;
+    static final int REQUEST = 4;
+    static final int RESPONSE = 5;
 
     /** How many bytes it has, apart from what follows by kind. */
-    static final int BYTES = 9;
+    static final int HEADER_BYTES = 9;
 
     private static final int MAGIC = 0x436F7465; // "Cote"
 
@@ -30,7 +30,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     private static final int MAX_DETAIL_LENGTH = 500;
 
     /** Writes the beginning of a frame. */
-    static Output begin(int kind, ProtocolVersion version) {
+    static Output writeHeader(int kind, ProtocolVersion version) {
         Output out = new Output();
         out.u32(MAGIC);
         out.u8(kind);
@@ -40,12 +40,12 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     }
 
     /** Whether the bytes begin as a frame of a handshake does; no message begins so. */
-    static boolean isOne(byte[] bytes, int at, int length) {
+    static boolean isHandshake(byte[] bytes, int offset, int length) {
         return length >= Integer.BYTES
-                && bytes[at] == (byte) (MAGIC >>> 24)
-                && bytes[at + 1] == (byte) (MAGIC >>> 16)
-                && bytes[at + 2] == (byte) (MAGIC >>> 8)
-                && bytes[at + 3] == (byte) MAGIC;
+                && bytes[offset] == (byte) (MAGIC >>> 24)
+                && bytes[offset + 1] == (byte) (MAGIC >>> 16)
+                && bytes[offset + 2] == (byte) (MAGIC >>> 8)
+                && bytes[offset + 3] == (byte) MAGIC;
     }
 
     /** Reads the beginning of a frame. */
@@ -58,15 +58,15 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
 
     /** What either side says when it will not talk to the other. */
     static Buffer rejection(RejectionReason reason, String detail) {
-        Output out = begin(REJECTION, ProtocolVersion.CURRENT);
+        Output out = writeHeader(REJECTION, ProtocolVersion.CURRENT);
         out.u8(reason.code());
         out.text(detail.substring(0, Math.min(detail.length(), MAX_DETAIL_LENGTH)));
         return framed(out);
     }
 
     /** Reads why the other side will not talk, after the beginning of its rejection. */
-    static Handshake.RefusedByPeer readRejection(Input in) throws MalformedException {
-        return new Handshake.RefusedByPeer(RejectionReason.of(in.u8()), in.text());
+    static Handshake.RejectedByPeer readRejection(Input in) throws MalformedException {
+        return new Handshake.RejectedByPeer(RejectionReason.of(in.u8()), in.text());
     }
 
     /** What was written, with its length before it. */

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Monitors one side of a connection. It sends a heartbeat frame in each interval, and closes the
- * connection after {@value #MISSED} intervals of silence. Used on one event loop only.
+ * connection after {@value #MAX_SILENT_INTERVALS} intervals of silence. Used on one event loop
+ * only.
  *
  * <p>TCP takes minutes to notice a dead machine or a cut cable, and then retries with growing
  * delays. A new connection works as soon as the network does. Both sides send heartbeats
@@ -18,54 +19,54 @@ final class Heartbeat {
     static final int KIND = 0;
 
     /** So many intervals may pass in silence. */
-    static final int MISSED = 5;
+    static final int MAX_SILENT_INTERVALS = 5;
 
     private final ShardLoop loop;
     private final long intervalNanos;
-    private final Runnable send;
-    private final Runnable silent;
-    private int missed;
+    private final Runnable sendHeartbeat;
+    private final Runnable onTimeout;
+    private int silentIntervals;
     private @Nullable Timer timer;
 
     /**
      * A watch that has yet to be started.
      *
-     * @param send sends a heartbeat
-     * @param silent gives the connection up
+     * @param sendHeartbeat sends a heartbeat
+     * @param onTimeout gives the connection up
      */
-    Heartbeat(ShardLoop loop, Duration interval, Runnable send, Runnable silent) {
+    Heartbeat(ShardLoop loop, Duration interval, Runnable sendHeartbeat, Runnable onTimeout) {
         this.loop = loop;
         this.intervalNanos = interval.toNanos();
-        this.send = send;
-        this.silent = silent;
+        this.sendHeartbeat = sendHeartbeat;
+        this.onTimeout = onTimeout;
     }
 
-    static boolean is(byte[] bytes, int at) {
-        return bytes[at] == KIND;
+    static boolean isHeartbeat(byte[] bytes, int offset) {
+        return bytes[offset] == KIND;
     }
 
     void start() {
-        missed = 0;
-        next();
+        silentIntervals = 0;
+        scheduleTick();
     }
 
-    private void next() {
-        timer = loop.environment().onBeat(intervalNanos, this::beat);
+    private void scheduleTick() {
+        timer = loop.environment().scheduleAligned(intervalNanos, this::onTick);
     }
 
-    private void beat() {
-        if (missed == MISSED) {
-            silent.run();
+    private void onTick() {
+        if (silentIntervals == MAX_SILENT_INTERVALS) {
+            onTimeout.run();
         } else {
-            missed++;
-            send.run();
-            next();
+            silentIntervals++;
+            sendHeartbeat.run();
+            scheduleTick();
         }
     }
 
     /** Something came from the other side. */
-    void heard() {
-        missed = 0;
+    void onBytesReceived() {
+        silentIntervals = 0;
     }
 
     void stop() {

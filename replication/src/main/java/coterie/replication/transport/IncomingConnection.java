@@ -30,258 +30,263 @@ final class IncomingConnection {
     private static final int RESPONSE_CHUNK_BYTES = 256 << 10;
 
     private enum State {
-        SILENT,
-        ASKING,
-        ANSWERING,
-        GREETED,
+        AWAITING_HANDSHAKE,
+        HANDLING_REQUEST,
+        WRITING_RESPONSE,
+        ESTABLISHED,
         CLOSED
     }
 
     private final ShardLoop loop;
     private final NetSocketInternal socket;
-    private final TransportParts parts;
+    private final TransportContext transport;
     private final NonMemberRequestCounter requests;
     private final FrameReader reader = new FrameReader();
     private final Heartbeat heartbeat;
-    private State state = State.SILENT;
+    private State state = State.AWAITING_HANDSHAKE;
     private @Nullable Timer timer;
-    private @Nullable Peer from;
+    private @Nullable Peer remotePeer;
     private @Nullable Greeting greeting;
 
     IncomingConnection(
             ShardLoop loop,
             NetSocketInternal socket,
-            TransportParts parts,
+            TransportContext transport,
             NonMemberRequestCounter requests) {
         this.loop = loop;
         this.socket = socket;
-        this.parts = parts;
+        this.transport = transport;
         this.requests = requests;
         this.heartbeat =
                 new Heartbeat(
                         loop,
-                        parts.limits().heartbeat(),
+                        transport.limits().heartbeatInterval(),
                         () -> write(HandshakeFrame.framed(HEARTBEAT, HEARTBEAT.length)),
                         this::close);
     }
 
     /** Begins to listen; the task is run once the connection is gone. */
-    void open(Consumer<IncomingConnection> whenClosed) {
-        Duration timeout = parts.limits().handshake();
+    void open(Consumer<IncomingConnection> onClosed) {
+        Duration timeout = transport.limits().handshakeTimeout();
         rejectAfter(
                 timeout,
                 RejectionReason.TIMEOUT,
                 "no handshake within " + timeout.toMillis() + " ms");
-        parts.guard().listening(socket);
-        socket.exceptionHandler(this::failed);
+        transport.authenticator().secureIncoming(socket);
+        socket.exceptionHandler(this::onFailure);
         socket.closeHandler(_ -> {
-            end();
-            whenClosed.accept(this);
+            markClosed();
+            onClosed.accept(this);
         });
-        Sockets.receive(socket, this::received);
+        Sockets.receive(socket, this::onBytes);
     }
 
-    private void failed(Throwable failure) {
-        String distrust = PeerAuthenticator.distrust(failure);
-        if (distrust != null && state == State.SILENT) {
-            reject(RejectionReason.UNTRUSTED, distrust);
+    private void onFailure(Throwable failure) {
+        String authenticationError = PeerAuthenticator.authenticationError(failure);
+        if (authenticationError != null && state == State.AWAITING_HANDSHAKE) {
+            reject(RejectionReason.UNTRUSTED, authenticationError);
         } else {
             LOG.debug("connection from {}", socket.remoteAddress(), failure);
         }
     }
 
     /** Whether it is not known yet who is there, and why. */
-    boolean isSilent() {
-        return state == State.SILENT;
+    boolean isAwaitingHandshake() {
+        return state == State.AWAITING_HANDSHAKE;
     }
 
     /** Whether it comes from one that is no peer any more, or not at the same address. */
-    boolean isRetired() {
-        return from != null && from.isRetired();
+    boolean isPeerRetired() {
+        return remotePeer != null && remotePeer.isRetired();
     }
 
     /** Turns the peer away before it says anything. */
-    void turnAway(String detail) {
+    void rejectAsOverloaded(String detail) {
         reject(RejectionReason.OVERLOADED, detail);
     }
 
     /** Closes, from this side. */
     void close() {
-        end();
+        markClosed();
         var _ = socket.close();
     }
 
     /** Closes as a dying process would. */
     void abort() {
-        end();
+        markClosed();
         Sockets.reset(socket);
     }
 
-    private void end() {
+    private void markClosed() {
         cancelTimer();
         heartbeat.stop();
         switch (state) {
-            case ASKING, ANSWERING -> requests.end();
-            case GREETED -> {
-                parts.counters().incoming.decrementAndGet();
-                Peer peer = from;
-                Greeting said = greeting;
-                if (peer != null && said != null) {
-                    peer.parted(said);
+            case HANDLING_REQUEST, WRITING_RESPONSE -> requests.release();
+            case ESTABLISHED -> {
+                transport.counters().incomingConnections.decrementAndGet();
+                Peer peer = remotePeer;
+                Greeting peerGreeting = greeting;
+                if (peer != null && peerGreeting != null) {
+                    peer.onIncomingClosed(peerGreeting);
                 }
             }
-            case SILENT, CLOSED -> {}
+            case AWAITING_HANDSHAKE, CLOSED -> {}
         }
         state = State.CLOSED;
     }
 
-    private void received(Buffer chunk) {
+    private void onBytes(Buffer chunk) {
         if (state == State.CLOSED) {
             return;
         }
-        heartbeat.heard();
-        parts.counters().bytesIn.add(chunk.length());
+        heartbeat.onBytesReceived();
+        transport.counters().bytesIn.add(chunk.length());
         try {
-            reader.read(chunk, this::take);
+            reader.read(chunk, this::onFrame);
         } catch (MalformedException malformed) {
-            malformed(malformed);
+            onMalformedFrame(malformed);
         }
     }
 
-    private void malformed(MalformedException malformed) {
-        parts.counters().malformedFrames.increment();
+    private void onMalformedFrame(MalformedException malformed) {
+        transport.counters().malformedFrames.increment();
         switch (state) {
-            case SILENT ->
+            case AWAITING_HANDSHAKE ->
                     reject(
                             RejectionReason.MALFORMED,
                             "invalid handshake: " + malformed.getMessage());
-            case ASKING ->
+            case HANDLING_REQUEST ->
                     reject(RejectionReason.MALFORMED, "unexpected data after a join request");
-            case ANSWERING, GREETED, CLOSED -> {
+            case WRITING_RESPONSE, ESTABLISHED, CLOSED -> {
                 LOG.warn(
                         "{} sent a malformed frame; closing its connection: {}",
-                        from == null ? socket.remoteAddress() : from.id(),
+                        remotePeer == null ? socket.remoteAddress() : remotePeer.id(),
                         malformed.getMessage());
                 close();
             }
         }
     }
 
-    private boolean take(byte[] bytes, int at, int length) throws MalformedException {
-        Peer peer = from;
-        if (state == State.SILENT) {
-            begin(bytes, at, length);
+    private boolean onFrame(byte[] bytes, int offset, int length) throws MalformedException {
+        Peer peer = remotePeer;
+        if (state == State.AWAITING_HANDSHAKE) {
+            onFirstFrame(bytes, offset, length);
         } else if (peer == null) {
             throw new MalformedException("a frame after a join request");
-        } else if (HandshakeFrame.isOne(bytes, at, length)) {
+        } else if (HandshakeFrame.isHandshake(bytes, offset, length)) {
             throw new MalformedException("a handshake after the handshake");
-        } else if (!Heartbeat.is(bytes, at)) {
-            parts.counters().framesIn.increment();
-            dispatch(peer, MessageCodec.decode(bytes, at, length));
+        } else if (!Heartbeat.isHeartbeat(bytes, offset)) {
+            transport.counters().framesIn.increment();
+            dispatch(peer, MessageCodec.decode(bytes, offset, length));
         }
         return state != State.CLOSED;
     }
 
-    private void begin(byte[] bytes, int at, int length) throws MalformedException {
-        String objection = parts.guard().objection(socket);
-        if (objection != null) {
-            reject(RejectionReason.UNTRUSTED, objection);
+    private void onFirstFrame(byte[] bytes, int offset, int length) throws MalformedException {
+        String authenticationError = transport.authenticator().missingCredentialError(socket);
+        if (authenticationError != null) {
+            reject(RejectionReason.UNTRUSTED, authenticationError);
             return;
         }
-        switch (parts.handshake().judge(bytes, at, length)) {
-            case Handshake.Accepted(Greeting said, var _)
-                    when !PeerAuthenticator.vouchesFor(socket, said.node()) ->
+        switch (transport.handshake().readHello(bytes, offset, length)) {
+            case Handshake.Accepted(Greeting peerGreeting, var _)
+                    when !PeerAuthenticator.matchesNodeId(socket, peerGreeting.node()) ->
                     reject(
                             RejectionReason.UNTRUSTED,
-                            "the peer's certificate does not name " + said.node());
-            case Handshake.Refused rejected -> reject(rejected.reason(), rejected.detail());
+                            "the peer's certificate does not name " + peerGreeting.node());
+            case Handshake.Rejected rejected -> reject(rejected.reason(), rejected.detail());
             case Handshake.Accepted accepted -> {
-                Peer peer = parts.peers().get(accepted.greeting().node());
+                Peer peer = transport.peers().get(accepted.greeting().node());
                 if (peer == null) {
                     // It went while it was judged; it hears why when it comes again.
                     close();
                 } else {
-                    greet(peer, accepted);
+                    acceptPeer(peer, accepted);
                 }
             }
-            case Handshake.Asked asked -> ask(asked);
-            case Handshake.RefusedByPeer _ -> close();
+            case Handshake.NonMemberRequest request -> onNonMemberRequest(request);
+            case Handshake.RejectedByPeer _ -> close();
         }
     }
 
-    private void greet(Peer peer, Handshake.Accepted accepted) {
+    private void acceptPeer(Peer peer, Handshake.Accepted accepted) {
         cancelTimer();
-        from = peer;
+        remotePeer = peer;
         greeting = accepted.greeting();
-        peer.greeted(accepted.greeting());
-        peer.mayBeAt(addressOf(accepted.greeting()), true);
-        state = State.GREETED;
-        parts.counters().incoming.incrementAndGet();
+        peer.onIncomingOpened(accepted.greeting());
+        peer.setAlternateAddress(addressOf(accepted.greeting()), true);
+        state = State.ESTABLISHED;
+        transport.counters().incomingConnections.incrementAndGet();
         heartbeat.start();
-        reader.limit(parts.limits().frameBytes());
-        write(parts.handshake().welcome(accepted, loop.index()));
-        peer.signOfLife();
+        reader.setLimit(transport.limits().frameBytes());
+        write(transport.handshake().welcome(accepted, loop.index()));
+        peer.retryConnections();
     }
 
     /** What it says; where it listens everywhere, and names no address, the one it comes from. */
-    private HostPort addressOf(Greeting said) {
-        HostPort told = said.peerAddress();
+    private HostPort addressOf(Greeting peerGreeting) {
+        HostPort advertised = peerGreeting.peerAddress();
         String remote = socket.remoteAddress().hostAddress();
-        return told.isEverywhere() && remote != null ? new HostPort(remote, told.port()) : told;
+        return advertised.isWildcard() && remote != null
+                ? new HostPort(remote, advertised.port())
+                : advertised;
     }
 
-    private void ask(Handshake.Asked asked) {
-        NonMemberListener answers = parts.peers().strangers();
-        if (answers == null) {
-            reject(RejectionReason.NO_ANSWER, "this node does not accept join requests now");
-        } else if (!requests.begin()) {
+    private void onNonMemberRequest(Handshake.NonMemberRequest request) {
+        NonMemberListener listener = transport.peers().nonMemberListener();
+        if (listener == null) {
+            reject(RejectionReason.NO_RESPONSE, "this node does not accept join requests now");
+        } else if (!requests.tryAcquire()) {
             reject(
                     RejectionReason.OVERLOADED,
-                    NonMemberRequestCounter.MOST + " join requests are already pending");
+                    NonMemberRequestCounter.MAX_IN_PROGRESS + " join requests are already pending");
         } else {
             cancelTimer();
-            state = State.ASKING;
-            Duration timeout = parts.limits().answer();
+            state = State.HANDLING_REQUEST;
+            Duration timeout = transport.limits().responseTimeout();
             rejectAfter(
                     timeout,
-                    RejectionReason.NO_ANSWER,
+                    RejectionReason.NO_RESPONSE,
                     "no response within " + timeout.toMillis() + " ms");
-            Consumer<byte[]> answer = said -> loop.execute(() -> answer(asked.version(), said));
+            Consumer<byte[]> onResponse =
+                    response -> loop.execute(() -> respond(request.version(), response));
             String remote = String.valueOf(socket.remoteAddress());
             // As a task of the loop's, so that what the listener throws stops the node.
-            loop.execute(() -> answers.asked(asked.request().getBytes(), remote, answer));
+            loop.execute(
+                    () -> listener.onRequest(request.request().getBytes(), remote, onResponse));
         }
     }
 
-    private void answer(ProtocolVersion version, byte[] answer) {
-        if (state != State.ASKING) {
+    private void respond(ProtocolVersion version, byte[] response) {
+        if (state != State.HANDLING_REQUEST) {
             return;
         }
-        if (answer.length > NonMemberFrame.MAX_RESPONSE_BYTES) {
+        if (response.length > NonMemberFrame.MAX_RESPONSE_BYTES) {
             reject(
-                    RejectionReason.NO_ANSWER,
+                    RejectionReason.NO_RESPONSE,
                     "the response would have "
-                            + answer.length
+                            + response.length
                             + " bytes, but at most "
                             + NonMemberFrame.MAX_RESPONSE_BYTES
                             + " are allowed");
         } else {
-            state = State.ANSWERING;
-            writeOn(NonMemberFrame.answer(version, answer), 0);
+            state = State.WRITING_RESPONSE;
+            writeResponseFrom(NonMemberFrame.encodeResponse(version, response), 0);
         }
     }
 
     /** Writes the frame from there on, piece by piece, and closes. */
-    private void writeOn(Buffer frame, int at) {
-        if (state != State.ANSWERING) {
+    private void writeResponseFrom(Buffer frame, int offset) {
+        if (state != State.WRITING_RESPONSE) {
             return;
         }
-        if (at == frame.length()) {
+        if (offset == frame.length()) {
             close();
             return;
         }
-        int next = Math.min(frame.length(), at + RESPONSE_CHUNK_BYTES);
-        socket.write(frame.slice(at, next)).onComplete(_ -> writeOn(frame, next), _ -> close());
+        int chunkEnd = Math.min(frame.length(), offset + RESPONSE_CHUNK_BYTES);
+        socket.write(frame.slice(offset, chunkEnd))
+                .onComplete(_ -> writeResponseFrom(frame, chunkEnd), _ -> close());
     }
 
     private void rejectAfter(Duration timeout, RejectionReason reason, String detail) {
@@ -289,9 +294,11 @@ final class IncomingConnection {
     }
 
     private void reject(RejectionReason reason, String detail) {
-        parts.counters().rejected(reason);
-        parts.refusals().log(String.valueOf(socket.remoteAddress().hostAddress()), reason, detail);
-        if (state == State.ANSWERING) {
+        transport.counters().countRejection(reason);
+        transport
+                .rejectionLog()
+                .log(String.valueOf(socket.remoteAddress().hostAddress()), reason, detail);
+        if (state == State.WRITING_RESPONSE) {
             // Half of the answer is out, and the rest would wait for ever.
             abort();
         } else {
@@ -306,17 +313,17 @@ final class IncomingConnection {
 
     private void dispatch(Peer sender, MessageCodec.Decoded decoded) {
         switch (decoded) {
-            case MessageCodec.Known known -> sender.received(known.message());
+            case MessageCodec.KnownMessage known -> sender.onMessage(known.message());
             case MessageCodec.UnknownRequest unknown -> {
-                parts.counters().unknownMessages.increment();
-                Message answer =
+                transport.counters().unknownMessages.increment();
+                Message rejection =
                         new PeerReply.Refused(
                                 unknown.id(), unknown.epoch(), PeerReply.Reason.UNSUPPORTED);
-                if (!loop.send(sender.id(), answer)) {
-                    parts.peers().dropped();
+                if (!loop.send(sender.id(), rejection)) {
+                    transport.peers().countDroppedSend();
                 }
             }
-            case MessageCodec.UnknownReply _ -> parts.counters().unknownMessages.increment();
+            case MessageCodec.UnknownReply _ -> transport.counters().unknownMessages.increment();
         }
     }
 

@@ -18,33 +18,34 @@ import org.jspecify.annotations.Nullable;
  * Nodes with different lists would bootstrap different states, so they reject each other. One wrong
  * address in 65,536 goes undetected.
  *
- * @param marks one per initial member, or empty if the node does not know the initial members
+ * @param addressHashes one per initial member, or empty if the node does not know the initial
+ *     members
  */
-record InitialMemberFingerprint(List<Integer> marks) {
+record InitialMemberFingerprint(List<Integer> addressHashes) {
 
     /** The node does not know. */
     static final InitialMemberFingerprint UNKNOWN = new InitialMemberFingerprint(List.of());
 
-    private static final int BITS = 0xFFFF;
+    private static final int HASH_MASK = 0xFFFF;
 
     InitialMemberFingerprint {
-        marks = List.copyOf(marks);
+        addressHashes = List.copyOf(addressHashes);
     }
 
     static InitialMemberFingerprint of(SortedMap<NodeId, HostPort> initialMembers) {
         return new InitialMemberFingerprint(
-                initialMembers.values().stream().map(InitialMemberFingerprint::mark).toList());
+                initialMembers.values().stream().map(InitialMemberFingerprint::hash).toList());
     }
 
-    private static int mark(HostPort address) {
+    private static int hash(HostPort address) {
         CRC32C crc = new CRC32C();
         crc.update(address.toString().getBytes(StandardCharsets.UTF_8));
-        return (int) crc.getValue() & BITS;
+        return (int) crc.getValue() & HASH_MASK;
     }
 
-    void put(Output out) {
-        out.varint(marks.size());
-        marks.forEach(out::u16);
+    void write(Output out) {
+        out.varint(addressHashes.size());
+        addressHashes.forEach(out::u16);
     }
 
     static InitialMemberFingerprint read(Input in) throws MalformedException {
@@ -52,22 +53,22 @@ record InitialMemberFingerprint(List<Integer> marks) {
             return UNKNOWN;
         }
         int count = in.count(Short.BYTES);
-        List<Integer> marks = new ArrayList<>(count);
+        List<Integer> addressHashes = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            marks.add(in.u16());
+            addressHashes.add(in.u16());
         }
-        return new InitialMemberFingerprint(marks);
+        return new InitialMemberFingerprint(addressHashes);
     }
 
     /** The first founder that these find elsewhere than the list says, or null if there is none. */
     Map.@Nullable Entry<NodeId, HostPort> firstDifference(
             SortedMap<NodeId, HostPort> initialMembers) {
-        if (marks.size() != initialMembers.size()) {
+        if (addressHashes.size() != initialMembers.size()) {
             return null;
         }
-        int place = 0;
+        int index = 0;
         for (Map.Entry<NodeId, HostPort> initialMember : initialMembers.entrySet()) {
-            if (marks.get(place++) != mark(initialMember.getValue())) {
+            if (addressHashes.get(index++) != hash(initialMember.getValue())) {
                 return initialMember;
             }
         }

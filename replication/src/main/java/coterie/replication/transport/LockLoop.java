@@ -32,9 +32,9 @@ public final class LockLoop {
     public void request(
             LockRequest request,
             long timeoutNanos,
-            BooleanSupplier isWanted,
+            BooleanSupplier isClientConnected,
             Consumer<LockOutcome> listener) {
-        loop.execute(() -> locks.request(request, timeoutNanos, isWanted, listener));
+        loop.execute(() -> locks.request(request, timeoutNanos, isClientConnected, listener));
     }
 
     private static final class Port implements LockPort {
@@ -60,13 +60,13 @@ public final class LockLoop {
         }
 
         @Override
-        public void after(long delayNanos, Runnable task) {
+        public void schedule(long delayNanos, Runnable task) {
             var _ = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         }
 
         @Override
-        public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
-            keys.strong(request, outcome -> loop.execute(() -> listener.accept(outcome)));
+        public void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
+            keys.execute(request, outcome -> loop.execute(() -> listener.accept(outcome)));
         }
     }
 }

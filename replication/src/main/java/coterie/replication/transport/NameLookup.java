@@ -43,18 +43,22 @@ public final class NameLookup {
     }
 
     /** Returns the place with an IP address as its host. A lookup completes on the context. */
-    public Future<HostPort> resolve(HostPort place, Context context) {
-        String host = place.host();
+    public Future<HostPort> resolve(HostPort endpoint, Context context) {
+        String host = endpoint.host();
         if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
-            return Future.succeededFuture(place);
+            return Future.succeededFuture(endpoint);
         }
-        CompletableFuture<String> fresh = new CompletableFuture<>();
-        CompletableFuture<String> shared = inProgress.putIfAbsent(host, fresh);
-        if (shared == null) {
-            Thread.ofPlatform().daemon().name("resolve-" + host).start(() -> lookUp(host, fresh));
+        CompletableFuture<String> newLookup = new CompletableFuture<>();
+        CompletableFuture<String> existingLookup = inProgress.putIfAbsent(host, newLookup);
+        if (existingLookup == null) {
+            Thread.ofPlatform()
+                    .daemon()
+                    .name("resolve-" + host)
+                    .start(() -> lookUp(host, newLookup));
         }
-        return Future.fromCompletionStage(shared == null ? fresh : shared, context)
-                .map(address -> new HostPort(address, place.port()));
+        return Future.fromCompletionStage(
+                        existingLookup == null ? newLookup : existingLookup, context)
+                .map(address -> new HostPort(address, endpoint.port()));
     }
 
     private void lookUp(String host, CompletableFuture<String> result) {

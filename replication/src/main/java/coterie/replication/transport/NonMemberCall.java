@@ -24,14 +24,14 @@ public final class NonMemberCall {
 
     private final HostPort address;
     private final Duration timeout;
-    private final PeerAuthenticator guard;
+    private final PeerAuthenticator authenticator;
     private final NetClient client;
-    private final Promise<byte[]> end = Promise.promise();
+    private final Promise<byte[]> result = Promise.promise();
     private final FrameReader reader = new FrameReader();
 
     private NonMemberCall(
-            Vertx vertx, PeerAuthenticator guard, HostPort address, Duration timeout) {
-        this.guard = guard;
+            Vertx vertx, PeerAuthenticator authenticator, HostPort address, Duration timeout) {
+        this.authenticator = authenticator;
         this.address = address;
         this.timeout = timeout;
         this.client =
@@ -39,7 +39,7 @@ public final class NonMemberCall {
                         new NetClientOptions()
                                 .setTcpNoDelay(true)
                                 .setConnectTimeout(Math.toIntExact(timeout.toMillis())));
-        reader.limit(NonMemberFrame.RESPONSE_LIMIT_BYTES);
+        reader.setLimit(NonMemberFrame.MAX_RESPONSE_FRAME_BYTES);
     }
 
     /**
@@ -75,36 +75,36 @@ public final class NonMemberCall {
      * @return the answer; fails with a {@link Failure}
      * @throws IllegalArgumentException where the request is too long, or the time too short
      */
-    public static Future<byte[]> ask(
+    public static Future<byte[]> send(
             Vertx vertx,
-            PeerAuthenticator guard,
+            PeerAuthenticator authenticator,
             HostPort address,
             byte[] request,
             Duration timeout) {
-        if (request.length > NonMemberFrame.MAX_BYTES) {
+        if (request.length > NonMemberFrame.MAX_REQUEST_BYTES) {
             throw new IllegalArgumentException(
                     "a question of "
                             + request.length
                             + " bytes; "
-                            + NonMemberFrame.MAX_BYTES
+                            + NonMemberFrame.MAX_REQUEST_BYTES
                             + " are allowed");
         }
         if (timeout.toMillis() < 1) {
             throw new IllegalArgumentException("a time-out of " + timeout);
         }
-        NonMemberCall call = new NonMemberCall(vertx, guard, address, timeout);
+        NonMemberCall call = new NonMemberCall(vertx, authenticator, address, timeout);
         Context context = ((VertxInternal) vertx).createEventLoopContext();
-        Buffer asked = NonMemberFrame.ask(request);
-        context.runOnContext(_ -> call.begin(vertx, asked));
-        return call.end.future();
+        Buffer frame = NonMemberFrame.encodeRequest(request);
+        context.runOnContext(_ -> call.connect(vertx, frame));
+        return call.result.future();
     }
 
-    private void begin(Vertx vertx, Buffer request) {
+    private void connect(Vertx vertx, Buffer request) {
         long timer =
                 vertx.setTimer(
                         timeout.toMillis(),
                         _ -> fail("did not respond within " + timeout.toMillis() + " ms"));
-        end.future()
+        result.future()
                 .onComplete(_ -> {
                     vertx.cancelTimer(timer);
                     var _ = client.close();
@@ -114,53 +114,54 @@ public final class NonMemberCall {
                 .map(Sockets::address)
                 .compose(client::connect)
                 .onComplete(
-                        connected -> ask(connected, request),
+                        socket -> onConnected(socket, request),
                         failure -> fail("cannot be reached: " + failure.getMessage()));
     }
 
-    private void ask(NetSocket connected, Buffer request) {
-        if (end.future().isComplete()) {
-            var _ = connected.close();
+    private void onConnected(NetSocket socket, Buffer request) {
+        if (result.future().isComplete()) {
+            var _ = socket.close();
             return;
         }
-        connected.exceptionHandler(failure ->
+        socket.exceptionHandler(failure ->
                 fail(
                         "closed the connection: "
                                 + Objects.requireNonNullElse(
-                                        PeerAuthenticator.distrust(failure), failure.toString())));
-        connected.closeHandler(_ -> fail("closed the connection without a response"));
-        connected.handler(this::received);
-        guard.calling(connected);
-        var _ = connected.write(request);
+                                        PeerAuthenticator.authenticationError(failure),
+                                        failure.toString())));
+        socket.closeHandler(_ -> fail("closed the connection without a response"));
+        socket.handler(this::onBytes);
+        authenticator.secureOutgoing(socket);
+        var _ = socket.write(request);
     }
 
-    private void received(Buffer chunk) {
-        if (end.future().isComplete()) {
+    private void onBytes(Buffer chunk) {
+        if (result.future().isComplete()) {
             return;
         }
         try {
-            reader.read(chunk, this::take);
+            reader.read(chunk, this::onFrame);
         } catch (MalformedException malformed) {
             fail("did not respond like a Coterie node: " + malformed.getMessage());
         }
     }
 
-    private boolean take(byte[] bytes, int at, int length) throws MalformedException {
-        NonMemberFrame.Reply reply = NonMemberFrame.readReply(bytes, at, length);
+    private boolean onFrame(byte[] bytes, int offset, int length) throws MalformedException {
+        NonMemberFrame.Reply reply = NonMemberFrame.readReply(bytes, offset, length);
         if (reply.rejection() != null) {
             RejectionReason reason = reply.rejection().reason();
             fail(reason, "rejected the request (" + reason + "): " + reply.rejection().detail());
-        } else if (reply.answer() != null) {
-            end.tryComplete(reply.answer().getBytes());
+        } else if (reply.response() != null) {
+            result.tryComplete(reply.response().getBytes());
         }
         return false;
     }
 
-    private void fail(String trouble) {
-        fail(null, trouble);
+    private void fail(String problem) {
+        fail(null, problem);
     }
 
-    private void fail(@Nullable RejectionReason rejection, String trouble) {
-        end.tryFail(new Failure(address + " " + trouble, rejection));
+    private void fail(@Nullable RejectionReason rejection, String problem) {
+        result.tryFail(new Failure(address + " " + problem, rejection));
     }
 }

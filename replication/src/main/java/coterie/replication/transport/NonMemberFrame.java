@@ -13,54 +13,54 @@ import org.jspecify.annotations.Nullable;
 final class NonMemberFrame {
 
     /** What a frame has besides the bytes that it brings: its beginning, and their length. */
-    private static final int MARGIN_BYTES = 16;
+    private static final int OVERHEAD_BYTES = 16;
 
     /** The longest request, in bytes: it must fit where a hello is expected. */
-    static final int MAX_BYTES = FrameReader.HANDSHAKE_LIMIT_BYTES - MARGIN_BYTES;
+    static final int MAX_REQUEST_BYTES = FrameReader.HANDSHAKE_LIMIT_BYTES - OVERHEAD_BYTES;
 
     /** The longest answer, in bytes. */
     static final int MAX_RESPONSE_BYTES = 8 << 20;
 
     /** The longest frame with an answer, in bytes. */
-    static final int RESPONSE_LIMIT_BYTES = MAX_RESPONSE_BYTES + MARGIN_BYTES;
+    static final int MAX_RESPONSE_FRAME_BYTES = MAX_RESPONSE_BYTES + OVERHEAD_BYTES;
 
     private NonMemberFrame() {}
 
-    static Buffer ask(byte[] request) {
-        return framed(HandshakeFrame.ASK, ProtocolVersion.CURRENT, request);
+    static Buffer encodeRequest(byte[] request) {
+        return framed(HandshakeFrame.REQUEST, ProtocolVersion.CURRENT, request);
     }
 
-    static Buffer answer(ProtocolVersion version, byte[] answer) {
-        return framed(HandshakeFrame.ANSWER, version, answer);
+    static Buffer encodeResponse(ProtocolVersion version, byte[] response) {
+        return framed(HandshakeFrame.RESPONSE, version, response);
     }
 
     private static Buffer framed(int kind, ProtocolVersion version, byte[] bytes) {
-        Output out = HandshakeFrame.begin(kind, version);
+        Output out = HandshakeFrame.writeHeader(kind, version);
         out.varint(bytes.length);
         out.bytes(bytes);
         return HandshakeFrame.framed(out);
     }
 
     /** Reads the bytes of a request or an answer, after the beginning of its frame. */
-    static byte[] read(Input in) throws MalformedException {
+    static byte[] readPayload(Input in) throws MalformedException {
         return in.bytes(in.count(1));
     }
 
     /** A response or a rejection. */
-    record Reply(@Nullable Buffer answer, Handshake.@Nullable RefusedByPeer rejection) {}
+    record Reply(@Nullable Buffer response, Handshake.@Nullable RejectedByPeer rejection) {}
 
     /** Reads what came back. */
-    static Reply readReply(byte[] bytes, int from, int length) throws MalformedException {
-        Input in = new Input(bytes, from, length);
+    static Reply readReply(byte[] bytes, int offset, int length) throws MalformedException {
+        Input in = new Input(bytes, offset, length);
         HandshakeFrame frame = HandshakeFrame.read(in);
         if (frame.kind() == HandshakeFrame.REJECTION) {
             return new Reply(null, HandshakeFrame.readRejection(in));
         }
-        if (frame.kind() != HandshakeFrame.ANSWER
+        if (frame.kind() != HandshakeFrame.RESPONSE
                 || !frame.version().isCompatibleWith(ProtocolVersion.CURRENT)) {
             throw new MalformedException(
                     "a frame of kind " + frame.kind() + " and protocol " + frame.version());
         }
-        return new Reply(Buffer.buffer(read(in)), null);
+        return new Reply(Buffer.buffer(readPayload(in)), null);
     }
 }

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 public interface NonMemberListener {
 
     /** The longest request, in bytes. */
-    int MAX_REQUEST_BYTES = NonMemberFrame.MAX_BYTES;
+    int MAX_REQUEST_BYTES = NonMemberFrame.MAX_REQUEST_BYTES;
 
     /** The longest answer, in bytes. */
     int MAX_RESPONSE_BYTES = NonMemberFrame.MAX_RESPONSE_BYTES;
@@ -22,11 +22,11 @@ public interface NonMemberListener {
      * expected, and wants an answer that says so.
      *
      * @param request what it asks, at most {@link #MAX_REQUEST_BYTES}
-     * @param remote where it asks from, for the log
-     * @param answer takes the answer, at most {@link #MAX_RESPONSE_BYTES}, on any thread, then or
-     *     later. Only the first one counts, and only within {@link PeerSettings.Limits#answer()};
-     *     after that, and once the stranger has hung up, it is thrown away. Where it is longer the
-     *     stranger is rejected
+     * @param remoteAddress where it asks from, for the log
+     * @param onResponse takes the answer, at most {@link #MAX_RESPONSE_BYTES}, on any thread, then
+     *     or later. Only the first one counts, and only within {@link
+     *     PeerSettings.Limits#responseTimeout()}; after that, and once the stranger has hung up, it
+     *     is thrown away. Where it is longer the stranger is rejected
      */
-    void asked(byte[] request, String remote, Consumer<byte[]> answer);
+    void onRequest(byte[] request, String remoteAddress, Consumer<byte[]> onResponse);
 }

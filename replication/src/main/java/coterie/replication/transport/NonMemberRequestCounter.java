@@ -10,21 +10,21 @@ final class NonMemberRequestCounter {
      * The most at once; whoever comes beyond them is rejected as {@link
      * RejectionReason#OVERLOADED}.
      */
-    static final int MOST = 16;
+    static final int MAX_IN_PROGRESS = 16;
 
-    private int open;
+    private int inProgressCount;
 
     /** Takes one more, if there is room. */
-    boolean begin() {
-        if (open == MOST) {
+    boolean tryAcquire() {
+        if (inProgressCount == MAX_IN_PROGRESS) {
             return false;
         }
-        open++;
+        inProgressCount++;
         return true;
     }
 
     /** One of them is over. */
-    void end() {
-        open--;
+    void release() {
+        inProgressCount--;
     }
 }

@@ -22,41 +22,41 @@ final class Outbox {
     static final int WINDOW_BYTES = 1 << 20;
 
     /** What is kept of the memory for waiting once it is empty. */
-    private static final int KEPT_BYTES = 256 << 10;
+    private static final int MAX_RETAINED_BYTES = 256 << 10;
 
-    private static final int FIRST_BYTES = 4 << 10;
+    private static final int INITIAL_BUFFER_BYTES = 4 << 10;
 
     private static final byte[] HEARTBEAT = {Heartbeat.KIND};
 
     private final ShardLoop loop;
-    private final int ownFrameLimitBytes;
+    private final int localFrameLimitBytes;
     private final int limitBytes;
     private final TransportCounters counters;
 
     /** This turn's frames that count as with the socket already; all that wait come after them. */
-    private @Nullable ByteBuf ready;
+    private @Nullable ByteBuf batch;
 
-    private byte[] waiting = new byte[FIRST_BYTES];
+    private byte[] backlog = new byte[INITIAL_BUFFER_BYTES];
     private int start;
     private int end;
-    private int withSocketBytes;
+    private int inFlightBytes;
     private int frameLimitBytes;
     private boolean flushQueued;
-    private boolean hasSpoken;
+    private boolean hasSentSinceHeartbeat;
     private @Nullable NetSocketInternal socket;
 
     Outbox(ShardLoop loop, PeerSettings.Limits limits, TransportCounters counters) {
         this.loop = loop;
-        this.ownFrameLimitBytes = limits.frameBytes();
-        this.frameLimitBytes = ownFrameLimitBytes;
+        this.localFrameLimitBytes = limits.frameBytes();
+        this.frameLimitBytes = localFrameLimitBytes;
         this.limitBytes = limits.backlogBytes();
         this.counters = counters;
     }
 
     /** From now on frames are written to the socket, those that wait first. */
-    void open(NetSocketInternal opened, int peerFrameLimitBytes) {
-        socket = opened;
-        withSocketBytes = 0;
+    void open(NetSocketInternal newSocket, int peerFrameLimitBytes) {
+        socket = newSocket;
+        inFlightBytes = 0;
         frameLimitBytes = peerFrameLimitBytes;
         flushLater();
     }
@@ -64,12 +64,12 @@ final class Outbox {
     /** Forgets the socket and all that waits. */
     void clear() {
         socket = null;
-        ReferenceCountUtil.release(ready);
-        ready = null;
+        ReferenceCountUtil.release(batch);
+        batch = null;
         start = 0;
         end = 0;
-        withSocketBytes = 0;
-        frameLimitBytes = ownFrameLimitBytes;
+        inFlightBytes = 0;
+        frameLimitBytes = localFrameLimitBytes;
         shrink();
     }
 
@@ -82,14 +82,11 @@ final class Outbox {
         int length = encoded.size();
         boolean fits =
                 length <= frameLimitBytes
-                        && (long) withSocketBytes
-                                        + (end - start)
-                                        + FrameReader.HEADER_BYTES
-                                        + length
+                        && (long) inFlightBytes + (end - start) + FrameReader.HEADER_BYTES + length
                                 <= limitBytes;
         if (fits) {
             append(encoded.array(), length);
-            hasSpoken = true;
+            hasSentSinceHeartbeat = true;
             counters.framesOut.increment();
             flushLater();
         }
@@ -98,67 +95,71 @@ final class Outbox {
 
     /** Whether a frame of the largest size would not fit. */
     boolean isCongested() {
-        return (long) withSocketBytes
+        return (long) inFlightBytes
                         + (end - start)
                         + FrameReader.HEADER_BYTES
-                        + ownFrameLimitBytes
+                        + localFrameLimitBytes
                 > limitBytes;
     }
 
     /** Adds a heartbeat, unless a message has shown the same since the last one, or will. */
     void addHeartbeat() {
-        if (!hasSpoken && start == end && withSocketBytes == 0) {
+        if (!hasSentSinceHeartbeat && start == end && inFlightBytes == 0) {
             append(HEARTBEAT, HEARTBEAT.length);
             flushLater();
         }
-        hasSpoken = false;
+        hasSentSinceHeartbeat = false;
     }
 
     /** Hands the socket everything at once, as the last thing before it is closed. */
     void writeAll() {
-        handOver(end - start);
+        writeBatch(end - start);
     }
 
     private void append(byte[] frame, int length) {
-        int needed = FrameReader.HEADER_BYTES + length;
-        if (socket != null && start == end && needed <= WINDOW_BYTES - withSocketBytes) {
-            roomFor(socket, needed).writeInt(length).writeBytes(frame, 0, length);
+        int neededBytes = FrameReader.HEADER_BYTES + length;
+        if (socket != null && start == end && neededBytes <= WINDOW_BYTES - inFlightBytes) {
+            reserveInBatch(socket, neededBytes).writeInt(length).writeBytes(frame, 0, length);
         } else {
-            hold(frame, length);
+            addToBacklog(frame, length);
         }
     }
 
-    private ByteBuf roomFor(NetSocketInternal open, int bytes) {
-        if (ready == null) {
-            ready = open.channelHandlerContext().alloc().directBuffer(Math.max(bytes, FIRST_BYTES));
+    private ByteBuf reserveInBatch(NetSocketInternal activeSocket, int bytes) {
+        if (batch == null) {
+            batch =
+                    activeSocket
+                            .channelHandlerContext()
+                            .alloc()
+                            .directBuffer(Math.max(bytes, INITIAL_BUFFER_BYTES));
         }
-        withSocketBytes += bytes;
-        return ready;
+        inFlightBytes += bytes;
+        return batch;
     }
 
-    private void hold(byte[] frame, int length) {
-        int needed = FrameReader.HEADER_BYTES + length;
-        if (waiting.length - end < needed) {
-            int held = end - start;
-            byte[] roomier =
-                    held + needed <= waiting.length / 2
-                            ? waiting
+    private void addToBacklog(byte[] frame, int length) {
+        int neededBytes = FrameReader.HEADER_BYTES + length;
+        if (backlog.length - end < neededBytes) {
+            int backlogBytes = end - start;
+            byte[] target =
+                    backlogBytes + neededBytes <= backlog.length / 2
+                            ? backlog
                             : new byte
                                     [Math.max(
-                                            held + needed,
-                                            (int) Math.min(2L * waiting.length, limitBytes))];
-            System.arraycopy(waiting, start, roomier, 0, held);
-            waiting = roomier;
+                                            backlogBytes + neededBytes,
+                                            (int) Math.min(2L * backlog.length, limitBytes))];
+            System.arraycopy(backlog, start, target, 0, backlogBytes);
+            backlog = target;
             start = 0;
-            end = held;
+            end = backlogBytes;
         }
-        FrameReader.putLength(waiting, end, length);
-        System.arraycopy(frame, 0, waiting, end + FrameReader.HEADER_BYTES, length);
-        end += needed;
+        FrameReader.putLength(backlog, end, length);
+        System.arraycopy(frame, 0, backlog, end + FrameReader.HEADER_BYTES, length);
+        end += neededBytes;
     }
 
     private void flushLater() {
-        if (!flushQueued && socket != null && (ready != null || end > start)) {
+        if (!flushQueued && socket != null && (batch != null || end > start)) {
             flushQueued = true;
             loop.execute(this::flush);
         }
@@ -166,47 +167,48 @@ final class Outbox {
 
     private void flush() {
         flushQueued = false;
-        handOver(Math.min(WINDOW_BYTES - withSocketBytes, end - start));
+        writeBatch(Math.min(WINDOW_BYTES - inFlightBytes, end - start));
     }
 
     /** Writes what is ready, and so many of the bytes that wait. */
-    private void handOver(int waitingBytes) {
-        NetSocketInternal open = socket;
-        if (open == null) {
+    private void writeBatch(int backlogBytes) {
+        NetSocketInternal activeSocket = socket;
+        if (activeSocket == null) {
             return;
         }
-        if (waitingBytes > 0) {
-            roomFor(open, waitingBytes).writeBytes(waiting, start, waitingBytes);
-            start += waitingBytes;
+        if (backlogBytes > 0) {
+            reserveInBatch(activeSocket, backlogBytes).writeBytes(backlog, start, backlogBytes);
+            start += backlogBytes;
             if (start == end) {
                 start = 0;
                 end = 0;
                 shrink();
             }
         }
-        ByteBuf bytes = ready;
+        ByteBuf bytes = batch;
         if (bytes != null) {
-            ready = null;
-            write(open, bytes);
+            batch = null;
+            write(activeSocket, bytes);
         }
     }
 
-    private void write(NetSocketInternal open, ByteBuf bytes) {
+    private void write(NetSocketInternal activeSocket, ByteBuf bytes) {
         int length = bytes.readableBytes();
         counters.writes.increment();
         counters.bytesOut.add(length);
-        open.writeMessage(bytes)
+        activeSocket
+                .writeMessage(bytes)
                 .onComplete(written -> {
-                    if (open.equals(socket)) {
-                        withSocketBytes -= length;
+                    if (activeSocket.equals(socket)) {
+                        inFlightBytes -= length;
                         flushLater();
                     }
                 });
     }
 
     private void shrink() {
-        if (waiting.length > KEPT_BYTES) {
-            waiting = new byte[FIRST_BYTES];
+        if (backlog.length > MAX_RETAINED_BYTES) {
+            backlog = new byte[INITIAL_BUFFER_BYTES];
         }
     }
 }

@@ -34,26 +34,26 @@ final class OutgoingConnection {
      * How often it may be opened again, to come to the loop of the peer's that has the same
      * partitions.
      */
-    static final int MAX_DRAWS = 16;
+    static final int MAX_REDIALS = 16;
 
     /**
      * The longest pause before another draw. The peer deals connections to its loops in turn, so
      * loops that drew in step would get each other's every time.
      */
-    private static final long DRAW_PAUSE_NANOS = 4_000_000;
+    private static final long MAX_REDIAL_PAUSE_NANOS = 4_000_000;
 
     private enum State {
         IDLE,
         CONNECTING,
-        GREETING,
+        HANDSHAKING,
         READY,
-        WAITING,
+        BACKING_OFF,
         CLOSED
     }
 
     private final ShardLoop loop;
     private final Peer peer;
-    private final TransportParts parts;
+    private final TransportContext transport;
     private final NetClient client;
     private final Backoff backoff;
     private int failures;
@@ -63,26 +63,27 @@ final class OutgoingConnection {
     private FrameReader reader = new FrameReader();
     private @Nullable NetSocketInternal socket;
     private @Nullable Timer timer;
-    private HostPort tried;
-    private Future<HostPort> resolved = Future.failedFuture("no attempt has begun");
-    private int drawsLeft = MAX_DRAWS;
-    private String lastTrouble = "";
+    private HostPort attemptedAddress;
+    private Future<HostPort> resolvedAddress = Future.failedFuture("no attempt has begun");
+    private int redialsLeft = MAX_REDIALS;
+    private String lastProblem = "";
 
-    OutgoingConnection(ShardLoop loop, Peer peer, TransportParts parts, NetClient client) {
+    OutgoingConnection(ShardLoop loop, Peer peer, TransportContext transport, NetClient client) {
         this.loop = loop;
         this.peer = peer;
-        this.parts = parts;
+        this.transport = transport;
         this.client = client;
-        this.tried = peer.address();
-        PeerSettings.Limits limits = parts.limits();
-        this.backoff = new Backoff(limits.firstRetry().toNanos(), limits.longestRetry().toNanos());
-        this.outbox = new Outbox(loop, limits, parts.counters());
+        this.attemptedAddress = peer.address();
+        PeerSettings.Limits limits = transport.limits();
+        this.backoff =
+                new Backoff(limits.initialRetryDelay().toNanos(), limits.maxRetryDelay().toNanos());
+        this.outbox = new Outbox(loop, limits, transport.counters());
         this.heartbeat =
                 new Heartbeat(
                         loop,
-                        limits.heartbeat(),
+                        limits.heartbeatInterval(),
                         outbox::addHeartbeat,
-                        () -> lost("it stopped responding"));
+                        () -> disconnectAndRetry("it stopped responding"));
     }
 
     Peer peer() {
@@ -94,7 +95,7 @@ final class OutgoingConnection {
         if (state == State.IDLE) {
             open();
         }
-        return state != State.WAITING && state != State.CLOSED && outbox.add(message);
+        return state != State.BACKING_OFF && state != State.CLOSED && outbox.add(message);
     }
 
     boolean isCongested() {
@@ -103,7 +104,7 @@ final class OutgoingConnection {
 
     /** Makes sure that the connection stands, or that an attempt is in progress. */
     void open() {
-        if (state == State.IDLE || state == State.WAITING) {
+        if (state == State.IDLE || state == State.BACKING_OFF) {
             cancelTimer();
             state = State.CONNECTING;
             connect();
@@ -111,8 +112,8 @@ final class OutgoingConnection {
     }
 
     private void connect() {
-        tried = peer.address();
-        resolved = NameLookup.SYSTEM.resolve(tried, loop.context());
+        attemptedAddress = peer.address();
+        resolvedAddress = NameLookup.SYSTEM.resolve(attemptedAddress, loop.context());
         dial();
     }
 
@@ -120,93 +121,97 @@ final class OutgoingConnection {
     private void dial() {
         loop.context()
                 .runOnContext(_ ->
-                        resolved.map(Sockets::address)
+                        resolvedAddress
+                                .map(Sockets::address)
                                 .compose(client::connect)
                                 .onComplete(
-                                        this::greet,
+                                        this::startHandshake,
                                         failure ->
-                                                lost("cannot connect: " + failure.getMessage())));
+                                                disconnectAndRetry(
+                                                        "cannot connect: "
+                                                                + failure.getMessage())));
     }
 
     /** Tries again at once, where it waited to do so later. */
     void retry() {
-        if (state == State.WAITING) {
+        if (state == State.BACKING_OFF) {
             open();
         }
     }
 
     /** Writes what waits, then closes permanently. */
     Future<Void> close() {
-        NetSocketInternal open = socket;
+        NetSocketInternal activeSocket = socket;
         outbox.writeAll();
-        end();
-        return open == null ? Future.succeededFuture() : open.close();
+        markClosed();
+        return activeSocket == null ? Future.succeededFuture() : activeSocket.close();
     }
 
     /** Closes permanently, and loses whatever has not arrived. */
     Future<Void> abort() {
-        NetSocketInternal open = socket;
-        end();
-        if (open != null) {
-            Sockets.reset(open);
+        NetSocketInternal activeSocket = socket;
+        markClosed();
+        if (activeSocket != null) {
+            Sockets.reset(activeSocket);
         }
         return Future.succeededFuture();
     }
 
-    private void end() {
+    private void markClosed() {
         outbox.clear();
         if (state == State.READY) {
-            parts.counters().outgoing.decrementAndGet();
+            transport.counters().outgoingConnections.decrementAndGet();
         }
         cancelTimer();
         state = State.CLOSED;
         socket = null;
     }
 
-    private void greet(NetSocket connected) {
-        NetSocketInternal opened = (NetSocketInternal) connected;
+    private void startHandshake(NetSocket connected) {
+        NetSocketInternal newSocket = (NetSocketInternal) connected;
         if (state != State.CONNECTING) {
-            var _ = opened.close();
+            var _ = newSocket.close();
             return;
         }
-        socket = opened;
-        state = State.GREETING;
+        socket = newSocket;
+        state = State.HANDSHAKING;
         reader = new FrameReader();
-        opened.exceptionHandler(failure -> failed(opened, failure));
-        opened.closeHandler(_ -> closed(opened));
-        opened.handler(chunk -> received(opened, chunk));
-        Duration timeout = parts.limits().handshake();
+        newSocket.exceptionHandler(failure -> onFailure(newSocket, failure));
+        newSocket.closeHandler(_ -> onClosed(newSocket));
+        newSocket.handler(chunk -> onBytes(newSocket, chunk));
+        Duration timeout = transport.limits().handshakeTimeout();
         timer =
                 loop.schedule(
-                        timeout.toNanos(), () -> lost("the handshake took longer than " + timeout));
-        parts.guard().calling(opened);
-        var _ = opened.write(parts.handshake().hello(loop.index()));
+                        timeout.toNanos(),
+                        () -> disconnectAndRetry("the handshake took longer than " + timeout));
+        transport.authenticator().secureOutgoing(newSocket);
+        var _ = newSocket.write(transport.handshake().hello(loop.index()));
     }
 
-    private void failed(NetSocketInternal which, Throwable failure) {
-        String distrust = PeerAuthenticator.distrust(failure);
-        if (distrust != null && which.equals(socket)) {
-            distrust(distrust);
+    private void onFailure(NetSocketInternal source, Throwable failure) {
+        String authenticationError = PeerAuthenticator.authenticationError(failure);
+        if (authenticationError != null && source.equals(socket)) {
+            onAuthenticationFailed(authenticationError);
         } else {
             LOG.debug("connection to {}", peer.id(), failure);
         }
     }
 
-    private void distrust(String why) {
-        lost(why, new Handshake.RefusedByPeer(RejectionReason.UNTRUSTED, why));
+    private void onAuthenticationFailed(String reason) {
+        disconnectAndRetry(reason, new Handshake.RejectedByPeer(RejectionReason.UNTRUSTED, reason));
     }
 
-    private void received(NetSocketInternal from, Buffer chunk) {
-        if (!from.equals(socket)) {
+    private void onBytes(NetSocketInternal source, Buffer chunk) {
+        if (!source.equals(socket)) {
             return;
         }
-        heartbeat.heard();
-        parts.counters().bytesIn.add(chunk.length());
+        heartbeat.onBytesReceived();
+        transport.counters().bytesIn.add(chunk.length());
         try {
-            reader.read(chunk, (bytes, at, length) -> take(from, bytes, at, length));
+            reader.read(chunk, (bytes, offset, length) -> onFrame(source, bytes, offset, length));
         } catch (MalformedException malformed) {
-            parts.counters().malformedFrames.increment();
-            lost("sent an invalid handshake: " + malformed.getMessage());
+            transport.counters().malformedFrames.increment();
+            disconnectAndRetry("sent an invalid handshake: " + malformed.getMessage());
         }
     }
 
@@ -214,27 +219,27 @@ final class OutgoingConnection {
      * Takes the answer to the handshake. What follows it are heartbeats, and whatever a later
      * version may say.
      */
-    private boolean take(NetSocketInternal from, byte[] bytes, int at, int length)
+    private boolean onFrame(NetSocketInternal source, byte[] bytes, int offset, int length)
             throws MalformedException {
-        if (state == State.GREETING && !PeerAuthenticator.vouchesFor(from, peer.id())) {
-            distrust("its certificate does not name " + peer.id());
-        } else if (state == State.GREETING) {
-            switch (parts.handshake().answer(peer.id(), bytes, at, length)) {
+        if (state == State.HANDSHAKING && !PeerAuthenticator.matchesNodeId(source, peer.id())) {
+            onAuthenticationFailed("its certificate does not name " + peer.id());
+        } else if (state == State.HANDSHAKING) {
+            switch (transport.handshake().readWelcome(peer.id(), bytes, offset, length)) {
                 case Handshake.Accepted accepted -> {
-                    if (isElsewhere(accepted.greeting()) && drawsLeft > 0) {
-                        drawAgain(from);
+                    if (isOnMismatchedLoop(accepted.greeting()) && redialsLeft > 0) {
+                        redial(source);
                     } else {
-                        ready(from, accepted.greeting());
+                        onEstablished(source, accepted.greeting());
                     }
                 }
-                case Handshake.Asked _ -> throw new MalformedException("a question");
-                case Handshake.Refused rejected -> {
-                    parts.counters().rejected(rejected.reason());
-                    lost("refused: " + rejected.detail());
+                case Handshake.NonMemberRequest _ -> throw new MalformedException("a question");
+                case Handshake.Rejected rejected -> {
+                    transport.counters().countRejection(rejected.reason());
+                    disconnectAndRetry("refused: " + rejected.detail());
                 }
-                case Handshake.RefusedByPeer rejected -> {
-                    parts.counters().rejectedByPeer(rejected.reason());
-                    rejectedByPeer(rejected);
+                case Handshake.RejectedByPeer rejected -> {
+                    transport.counters().countRejectionByPeer(rejected.reason());
+                    onRejectedByPeer(rejected);
                 }
             }
         }
@@ -245,8 +250,8 @@ final class OutgoingConnection {
      * A former member stays one, so to knock again by itself would only make noise. Should the peer
      * have been wrong, it will connect to this node, and that sign of life makes it try again.
      */
-    private void rejectedByPeer(Handshake.RefusedByPeer rejected) {
-        lost("it rejects this node: " + rejected.detail(), rejected);
+    private void onRejectedByPeer(Handshake.RejectedByPeer rejected) {
+        disconnectAndRetry("it rejects this node: " + rejected.detail(), rejected);
         if (rejected.reason() == RejectionReason.FORMER_MEMBER) {
             cancelTimer();
         }
@@ -257,67 +262,72 @@ final class OutgoingConnection {
      * comes to the same loop on both sides spares each message a change of threads; which loop
      * accepts it is the peer's lot, so it is drawn again.
      */
-    private boolean isElsewhere(Greeting greeting) {
-        return loop.index() % greeting.loops() != greeting.loop();
+    private boolean isOnMismatchedLoop(Greeting greeting) {
+        return loop.index() % greeting.loopCount() != greeting.loopIndex();
     }
 
-    private void drawAgain(NetSocketInternal opened) {
-        drawsLeft--;
+    private void redial(NetSocketInternal newSocket) {
+        redialsLeft--;
         cancelTimer();
         socket = null;
         state = State.CONNECTING;
-        var _ = opened.close();
-        timer = loop.schedule(loop.environment().random().nextLong(DRAW_PAUSE_NANOS), this::dial);
+        var _ = newSocket.close();
+        timer =
+                loop.schedule(
+                        loop.environment().random().nextLong(MAX_REDIAL_PAUSE_NANOS), this::dial);
     }
 
-    private void ready(NetSocketInternal opened, Greeting greeting) {
+    private void onEstablished(NetSocketInternal newSocket, Greeting greeting) {
         cancelTimer();
         state = State.READY;
-        drawsLeft = MAX_DRAWS;
+        redialsLeft = MAX_REDIALS;
         failures = 0;
-        lastTrouble = "";
-        parts.counters().outgoing.incrementAndGet();
-        outbox.open(opened, greeting.frameBytes());
+        lastProblem = "";
+        transport.counters().outgoingConnections.incrementAndGet();
+        outbox.open(newSocket, greeting.maxFrameBytes());
         heartbeat.start();
-        peer.connected(greeting);
+        peer.onOutgoingOpened(greeting);
     }
 
-    private void closed(NetSocketInternal which) {
-        if (which.equals(socket)) {
-            lost("the connection was closed");
+    private void onClosed(NetSocketInternal source) {
+        if (source.equals(socket)) {
+            disconnectAndRetry("the connection was closed");
         }
     }
 
-    private void lost(String trouble) {
-        lost(trouble, null);
+    private void disconnectAndRetry(String problem) {
+        disconnectAndRetry(problem, null);
     }
 
-    private void lost(String trouble, Handshake.@Nullable RefusedByPeer rejection) {
+    private void disconnectAndRetry(String problem, Handshake.@Nullable RejectedByPeer rejection) {
         if (state == State.CLOSED) {
             return;
         }
-        drawsLeft = MAX_DRAWS;
-        NetSocketInternal broken = socket;
+        redialsLeft = MAX_REDIALS;
+        NetSocketInternal oldSocket = socket;
         boolean wasReady = state == State.READY;
         cancelTimer();
         socket = null;
-        state = State.WAITING;
+        state = State.BACKING_OFF;
         outbox.clear();
-        if (broken != null) {
-            var _ = broken.close();
+        if (oldSocket != null) {
+            var _ = oldSocket.close();
         }
         if (wasReady) {
-            parts.counters().outgoing.decrementAndGet();
-            peer.lost();
+            transport.counters().outgoingConnections.decrementAndGet();
+            peer.onOutgoingClosed();
         } else {
-            peer.failed(tried, rejection);
+            peer.onConnectFailed(attemptedAddress, rejection);
         }
         // The same trouble at each retry is worth one line, not one a second.
-        if (!trouble.equals(lastTrouble)) {
-            LOG.info("{} at {}: {}", peer.id(), tried, trouble);
-            lastTrouble = trouble;
+        if (!problem.equals(lastProblem)) {
+            LOG.info("{} at {}: {}", peer.id(), attemptedAddress, problem);
+            lastProblem = problem;
         }
-        timer = loop.schedule(backoff.nanos(failures++, loop.environment().random()), this::retry);
+        timer =
+                loop.schedule(
+                        backoff.jitteredDelayNanos(failures++, loop.environment().random()),
+                        this::retry);
     }
 
     private void cancelTimer() {

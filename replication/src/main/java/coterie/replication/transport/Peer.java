@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Peer {
 
-    private enum Contact {
+    private enum ConnectionState {
         UNTRIED,
         CONNECTED,
         UNREACHABLE
@@ -32,15 +32,15 @@ final class Peer {
     private final NodeId id;
     private final Peers peers;
     private HostPort address;
-    private @Nullable HostPort elsewhere;
-    private boolean triesElsewhere;
+    private @Nullable HostPort alternateAddress;
+    private boolean usesAlternateAddress;
     private volatile boolean retired;
-    private final List<Runnable> retries = new ArrayList<>();
-    private Contact contact = Contact.UNTRIED;
-    private int connections;
+    private final List<Runnable> retryTasks = new ArrayList<>();
+    private ConnectionState state = ConnectionState.UNTRIED;
+    private int outgoingConnections;
     private @Nullable Greeting greeting;
-    private final SortedMap<Long, Integer> guests = new TreeMap<>();
-    private Handshake.@Nullable RefusedByPeer rejection;
+    private final SortedMap<Long, Integer> incomingConnectionsByRunId = new TreeMap<>();
+    private Handshake.@Nullable RejectedByPeer rejection;
 
     Peer(NodeId id, HostPort address, Peers peers) {
         this.id = id;
@@ -54,18 +54,18 @@ final class Peer {
 
     /** Where it is looked for next. */
     synchronized HostPort address() {
-        return triesElsewhere && elsewhere != null ? elsewhere : address;
+        return usesAlternateAddress && alternateAddress != null ? alternateAddress : address;
     }
 
     /**
      * It may be found at this address, too.
      *
-     * @param saysSo whether it says so itself, so that it is looked for there first
+     * @param isAdvertisedByPeer whether it says so itself, so that it is looked for there first
      */
-    synchronized void mayBeAt(HostPort other, boolean saysSo) {
-        if (!other.equals(address) && !other.equals(elsewhere)) {
-            elsewhere = other;
-            triesElsewhere = saysSo && connections == 0;
+    synchronized void setAlternateAddress(HostPort candidate, boolean isAdvertisedByPeer) {
+        if (!candidate.equals(address) && !candidate.equals(alternateAddress)) {
+            alternateAddress = candidate;
+            usesAlternateAddress = isAdvertisedByPeer && outgoingConnections == 0;
         }
     }
 
@@ -73,43 +73,46 @@ final class Peer {
      * Whether it is still the peer that it was, now that this address is agreed on: it is if it was
      * found there already.
      */
-    synchronized boolean staysAt(@Nullable HostPort agreed) {
-        if (agreed != null && agreed.equals(elsewhere)) {
-            address = agreed;
-            elsewhere = null;
+    synchronized boolean confirmAddress(@Nullable HostPort metadataAddress) {
+        if (metadataAddress != null && metadataAddress.equals(alternateAddress)) {
+            address = metadataAddress;
+            alternateAddress = null;
         }
-        return !retired && address.equals(agreed);
+        return !retired && address.equals(metadataAddress);
     }
 
     /** It has opened a connection to this node, as the process that it says it is. */
-    synchronized void greeted(Greeting said) {
-        guests.merge(said.life(), 1, Integer::sum);
+    synchronized void onIncomingOpened(Greeting peerGreeting) {
+        incomingConnectionsByRunId.merge(peerGreeting.runId(), 1, Integer::sum);
     }
 
     /** Such a connection is gone. */
-    synchronized void parted(Greeting said) {
-        guests.computeIfPresent(said.life(), (_, count) -> count == 1 ? null : count - 1);
+    synchronized void onIncomingClosed(Greeting peerGreeting) {
+        incomingConnectionsByRunId.computeIfPresent(
+                peerGreeting.runId(), (_, count) -> count == 1 ? null : count - 1);
     }
 
     /**
      * Whether a connection stands to or from another process of this name. A life of 0 is that of a
      * process that does not say which it is.
      */
-    synchronized boolean isAnother(long life) {
-        return life != 0
-                && (guests.keySet().stream().anyMatch(guest -> guest != 0 && guest != life)
-                        || (connections > 0
+    synchronized boolean isConnectedToOtherRun(long runId) {
+        return runId != 0
+                && (incomingConnectionsByRunId.keySet().stream()
+                                .anyMatch(connectedRunId ->
+                                        connectedRunId != 0 && connectedRunId != runId)
+                        || (outgoingConnections > 0
                                 && greeting != null
-                                && greeting.life() != 0
-                                && greeting.life() != life));
+                                && greeting.runId() != 0
+                                && greeting.runId() != runId));
     }
 
     /**
      * Has the task called, from any thread, whenever there is a sign of life, so that no connection
      * sleeps through it.
      */
-    synchronized void onSignOfLife(Runnable retry) {
-        retries.add(retry);
+    synchronized void addRetryTask(Runnable retry) {
+        retryTasks.add(retry);
     }
 
     /**
@@ -117,9 +120,9 @@ final class Peer {
      * nothing more of this one; whoever holds a connection closes it.
      */
     synchronized void retire() {
-        if (!retired && contact != Contact.UNREACHABLE) {
-            contact = Contact.UNREACHABLE;
-            peers.disconnected(id);
+        if (!retired && state != ConnectionState.UNREACHABLE) {
+            state = ConnectionState.UNREACHABLE;
+            peers.notifyDisconnected(id);
         }
         retired = true;
     }
@@ -129,60 +132,63 @@ final class Peer {
     }
 
     /** One more connection passed the handshake. */
-    synchronized void connected(Greeting said) {
+    synchronized void onOutgoingOpened(Greeting peerGreeting) {
         if (retired) {
             return;
         }
-        greeting = said;
+        greeting = peerGreeting;
         rejection = null;
-        connections++;
-        if (contact != Contact.CONNECTED) {
-            contact = Contact.CONNECTED;
-            peers.connected(id);
-            signOfLife();
+        outgoingConnections++;
+        if (state != ConnectionState.CONNECTED) {
+            state = ConnectionState.CONNECTED;
+            peers.notifyConnected(id);
+            retryConnections();
         }
     }
 
     /** One of those connections is gone. */
-    synchronized void lost() {
-        connections--;
-        unreachable();
+    synchronized void onOutgoingClosed() {
+        outgoingConnections--;
+        markUnreachableIfDisconnected();
     }
 
     /**
      * An attempt to connect there came to nothing.
      *
-     * @param by what the peer said, if it will not talk to this node
+     * @param peerRejection what the peer said, if it will not talk to this node
      */
-    synchronized void failed(HostPort tried, Handshake.@Nullable RefusedByPeer by) {
-        rejection = by;
-        if (connections == 0 && tried.equals(address())) {
-            triesElsewhere = !triesElsewhere;
+    synchronized void onConnectFailed(
+            HostPort attemptedAddress, Handshake.@Nullable RejectedByPeer peerRejection) {
+        rejection = peerRejection;
+        if (outgoingConnections == 0 && attemptedAddress.equals(address())) {
+            usesAlternateAddress = !usesAlternateAddress;
         }
-        unreachable();
-        if (!retired && by != null && by.reason() == RejectionReason.FORMER_MEMBER) {
-            peers.turnedAway(id, by.detail());
+        markUnreachableIfDisconnected();
+        if (!retired
+                && peerRejection != null
+                && peerRejection.reason() == RejectionReason.FORMER_MEMBER) {
+            peers.notifyRejectedAsFormerMember(id, peerRejection.detail());
         }
     }
 
-    private void unreachable() {
-        if (!retired && connections == 0 && contact != Contact.UNREACHABLE) {
-            contact = Contact.UNREACHABLE;
-            peers.disconnected(id);
+    private void markUnreachableIfDisconnected() {
+        if (!retired && outgoingConnections == 0 && state != ConnectionState.UNREACHABLE) {
+            state = ConnectionState.UNREACHABLE;
+            peers.notifyDisconnected(id);
         }
     }
 
     /** It has said something. */
-    void received(Message message) {
+    void onMessage(Message message) {
         if (!retired) {
-            peers.received(id, message);
+            peers.notifyReceived(id, message);
         }
     }
 
     /** The peer has shown that it is there. */
-    synchronized void signOfLife() {
+    synchronized void retryConnections() {
         if (!retired) {
-            retries.forEach(Runnable::run);
+            retryTasks.forEach(Runnable::run);
         }
     }
 
@@ -190,8 +196,8 @@ final class Peer {
         return new PeerStatus(
                 id,
                 address,
-                contact == Contact.CONNECTED,
-                contact != Contact.UNTRIED,
+                state == ConnectionState.CONNECTED,
+                state != ConnectionState.UNTRIED,
                 greeting == null ? null : greeting.httpAddress(),
                 greeting == null ? List.of() : greeting.incarnations(),
                 greeting == null ? ClusterVersion.V0_1 : greeting.acceptedVersion(),

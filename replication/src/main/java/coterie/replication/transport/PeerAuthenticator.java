@@ -57,16 +57,16 @@ public final class PeerAuthenticator {
         REQUIRE
     }
 
-    private enum Proof {
-        NOTHING,
+    private enum AuthLevel {
+        UNAUTHENTICATED,
         SECRET,
         CERTIFICATE
     }
 
     /** The two ends of mutual TLS. */
-    public record Tls(SslContext listening, SslContext calling) {
+    public record Tls(SslContext serverContext, SslContext clientContext) {
 
-        /** Host names are not checked: nodes move, and {@link #vouchesFor} checks their ids. */
+        /** Host names are not checked: nodes move, and {@link #matchesNodeId} checks their ids. */
         public static Tls of(
                 KeyManagerFactory keys, TrustManagerFactory trust, List<String> protocols)
                 throws SSLException {
@@ -87,8 +87,8 @@ public final class PeerAuthenticator {
 
     private final @Nullable Supplier<Tls> tls;
     private final List<String> secrets;
-    private final Proof given;
-    private final Proof least;
+    private final AuthLevel presentedLevel;
+    private final AuthLevel requiredLevel;
 
     /**
      * @param tls asked for each connection, so that certificates can be renewed; null for none
@@ -98,55 +98,55 @@ public final class PeerAuthenticator {
     public PeerAuthenticator(@Nullable Supplier<Tls> tls, List<String> secrets, Rollout rollout) {
         this.tls = tls;
         this.secrets = List.copyOf(secrets);
-        Proof withoutTls = secrets.isEmpty() ? Proof.NOTHING : Proof.SECRET;
-        Proof stronger = tls == null ? withoutTls : Proof.CERTIFICATE;
-        Proof weaker = tls == null ? Proof.NOTHING : withoutTls;
-        this.given = rollout == Rollout.ACCEPT ? weaker : stronger;
-        this.least = rollout == Rollout.REQUIRE ? stronger : weaker;
+        AuthLevel withoutTls = secrets.isEmpty() ? AuthLevel.UNAUTHENTICATED : AuthLevel.SECRET;
+        AuthLevel stronger = tls == null ? withoutTls : AuthLevel.CERTIFICATE;
+        AuthLevel weaker = tls == null ? AuthLevel.UNAUTHENTICATED : withoutTls;
+        this.presentedLevel = rollout == Rollout.ACCEPT ? weaker : stronger;
+        this.requiredLevel = rollout == Rollout.REQUIRE ? stronger : weaker;
     }
 
     /**
      * Guards a connection that this node has opened. What is written waits until the other side is
      * proven.
      */
-    void calling(NetSocket socket) {
+    void secureOutgoing(NetSocket socket) {
         ChannelPipeline pipeline = pipeline(socket);
-        switch (given) {
-            case NOTHING -> {}
-            case SECRET -> pipeline.addFirst(SharedSecretHandshake.calling(secrets.getFirst()));
+        switch (presentedLevel) {
+            case UNAUTHENTICATED -> {}
+            case SECRET -> pipeline.addFirst(SharedSecretHandshake.forCaller(secrets.getFirst()));
             case CERTIFICATE ->
                     pipeline.addFirst(
                             Objects.requireNonNull(tls)
                                     .get()
-                                    .calling()
+                                    .clientContext()
                                     .newHandler(pipeline.channel().alloc()));
         }
     }
 
     /** Guards a connection that it has accepted, by the layer that the first byte asks for. */
-    void listening(NetSocket socket) {
+    void secureIncoming(NetSocket socket) {
         pipeline(socket)
                 .addFirst(
                         new ByteToMessageDecoder() {
                             @Override
                             protected void decode(
                                     ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-                                int first = in.getUnsignedByte(in.readerIndex());
-                                if (first == TLS_HANDSHAKE && tls != null) {
+                                int firstByte = in.getUnsignedByte(in.readerIndex());
+                                if (firstByte == TLS_HANDSHAKE && tls != null) {
                                     context.pipeline()
                                             .replace(
                                                     this,
                                                     "tls",
                                                     tls.get()
-                                                            .listening()
+                                                            .serverContext()
                                                             .newHandler(context.alloc()));
-                                } else if (first == SharedSecretHandshake.MARK
+                                } else if (firstByte == SharedSecretHandshake.MARKER
                                         && !secrets.isEmpty()) {
                                     context.pipeline()
                                             .replace(
                                                     this,
                                                     "secret",
-                                                    SharedSecretHandshake.listening(secrets));
+                                                    SharedSecretHandshake.forListener(secrets));
                                 } else {
                                     context.pipeline().remove(this);
                                 }
@@ -158,11 +158,11 @@ public final class PeerAuthenticator {
      * Why nothing that has come over an accepted connection counts, or null. A layer passes on
      * nothing unproven.
      */
-    @Nullable String objection(NetSocket socket) {
+    @Nullable String missingCredentialError(NetSocket socket) {
         boolean hasCertificate = pipeline(socket).get(SslHandler.class) != null;
         boolean hasSecret = pipeline(socket).get(SharedSecretHandshake.class) != null;
-        return switch (least) {
-            case NOTHING -> null;
+        return switch (requiredLevel) {
+            case UNAUTHENTICATED -> null;
             case SECRET ->
                     hasCertificate || hasSecret
                             ? null
@@ -175,12 +175,13 @@ public final class PeerAuthenticator {
     }
 
     /** Whether the other side may be this node: where it has a certificate, that must say so. */
-    static boolean vouchesFor(NetSocket socket, NodeId node) {
-        SslHandler layer = pipeline(socket).get(SslHandler.class);
+    static boolean matchesNodeId(NetSocket socket, NodeId node) {
+        SslHandler tlsHandler = pipeline(socket).get(SslHandler.class);
         try {
-            return layer == null
-                    || names(
-                            (X509Certificate) layer.engine().getSession().getPeerCertificates()[0],
+            return tlsHandler == null
+                    || isIssuedFor(
+                            (X509Certificate)
+                                    tlsHandler.engine().getSession().getPeerCertificates()[0],
                             node);
         } catch (SSLPeerUnverifiedException _) {
             return false;
@@ -188,11 +189,11 @@ public final class PeerAuthenticator {
     }
 
     /** Why a layer has given up, or null where the failure is another one. */
-    static @Nullable String distrust(Throwable failure) {
+    static @Nullable String authenticationError(Throwable failure) {
         return switch (failure instanceof DecoderException ? failure.getCause() : failure) {
             case NotSslRecordException _ -> "the other side does not use TLS";
-            case SSLHandshakeException rejected -> "TLS failed: " + rejected.getMessage();
-            case GeneralSecurityException rejected -> rejected.getMessage();
+            case SSLHandshakeException cause -> "TLS failed: " + cause.getMessage();
+            case GeneralSecurityException cause -> cause.getMessage();
             case null, default -> null;
         };
     }
@@ -201,7 +202,7 @@ public final class PeerAuthenticator {
      * Whether the first label of one of the certificate's names is the node's id, or a wildcard
      * that matches it. Ids contain no dots.
      */
-    public static boolean names(X509Certificate certificate, NodeId node) {
+    public static boolean isIssuedFor(X509Certificate certificate, NodeId node) {
         return namesOf(certificate).stream()
                 .map(name -> name.toLowerCase(Locale.ROOT).split("\\.", -1)[0])
                 .anyMatch(label -> matches(label, node.value()));
@@ -219,11 +220,11 @@ public final class PeerAuthenticator {
     public static Set<String> namesOf(X509Certificate certificate) {
         Set<String> names = new TreeSet<>(Set.of(commonNameOf(certificate)));
         try {
-            Collection<List<?>> others = certificate.getSubjectAlternativeNames();
-            int dnsName = 2;
-            if (others != null) {
-                others.stream()
-                        .filter(name -> name.getFirst().equals(dnsName))
+            Collection<List<?>> alternativeNames = certificate.getSubjectAlternativeNames();
+            int dnsNameType = 2;
+            if (alternativeNames != null) {
+                alternativeNames.stream()
+                        .filter(name -> name.getFirst().equals(dnsNameType))
                         .forEach(name -> names.add(name.get(1).toString()));
             }
         } catch (CertificateParsingException _) {

@@ -20,43 +20,45 @@ import java.util.function.Consumer;
 final class PeerServer {
 
     /** The most connections of one loop that have not passed the handshake. */
-    static final int MAX_UNGREETED = 128;
+    static final int MAX_PENDING_HANDSHAKES = 128;
 
     private final ShardLoop loop;
-    private final TransportParts parts;
+    private final TransportContext transport;
     private final NetServer server;
     private final NonMemberRequestCounter requests = new NonMemberRequestCounter();
     private final Set<IncomingConnection> connections = new HashSet<>();
     private boolean closed;
 
-    PeerServer(Vertx vertx, ShardLoop loop, TransportParts parts) {
+    PeerServer(Vertx vertx, ShardLoop loop, TransportContext transport) {
         this.loop = loop;
-        this.parts = parts;
+        this.transport = transport;
         this.server = vertx.createNetServer(new NetServerOptions().setTcpNoDelay(true));
     }
 
     /** Binds the port and tells which one it is. */
     Future<Integer> listen(HostPort address) {
         server.connectHandler(this::accept);
-        Promise<Integer> bound = Promise.promise();
+        Promise<Integer> boundPort = Promise.promise();
         loop.context()
                 .runOnContext(_ ->
                         server.listen(Sockets.address(address))
                                 .map(NetServer::actualPort)
-                                .onComplete(bound));
-        return bound.future();
+                                .onComplete(boundPort));
+        return boundPort.future();
     }
 
     private void accept(NetSocket socket) {
         IncomingConnection connection =
-                new IncomingConnection(loop, (NetSocketInternal) socket, parts, requests);
+                new IncomingConnection(loop, (NetSocketInternal) socket, transport, requests);
         if (closed) {
             connection.close();
             return;
         }
-        if (connections.stream().filter(IncomingConnection::isSilent).count() == MAX_UNGREETED) {
-            connection.turnAway(
-                    MAX_UNGREETED + " connections are already waiting for their handshake");
+        if (connections.stream().filter(IncomingConnection::isAwaitingHandshake).count()
+                == MAX_PENDING_HANDSHAKES) {
+            connection.rejectAsOverloaded(
+                    MAX_PENDING_HANDSHAKES
+                            + " connections are already waiting for their handshake");
             return;
         }
         connections.add(connection);
@@ -68,21 +70,21 @@ final class PeerServer {
         loop.context()
                 .runOnContext(_ ->
                         List.copyOf(connections).stream()
-                                .filter(IncomingConnection::isRetired)
+                                .filter(IncomingConnection::isPeerRetired)
                                 .forEach(IncomingConnection::close));
     }
 
     /** Stops listening and closes what was accepted; from any thread. */
     Future<Void> close() {
-        return end(IncomingConnection::close);
+        return shutDown(IncomingConnection::close);
     }
 
     /** The same as a dying process would do it; from any thread. */
     Future<Void> abort() {
-        return end(IncomingConnection::abort);
+        return shutDown(IncomingConnection::abort);
     }
 
-    private Future<Void> end(Consumer<IncomingConnection> close) {
+    private Future<Void> shutDown(Consumer<IncomingConnection> close) {
         Promise<Void> done = Promise.promise();
         loop.context()
                 .runOnContext(_ -> {

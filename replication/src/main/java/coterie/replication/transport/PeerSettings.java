@@ -21,10 +21,10 @@ import java.util.TreeMap;
  *     other nodes are rejected
  * @param initialMembers the addresses of the initial members at bootstrap, identical on each of
  *     them; empty if unknown
- * @param life the random id of this run of the process, announced in the handshake to distinguish
+ * @param runId the random id of this run of the process, announced in the handshake to distinguish
  *     two processes with one name; 0 if not needed
  * @param limits size limits and timeouts
- * @param guard authenticates peers
+ * @param authenticator authenticates peers
  * @param holdsUpgrade whether the cluster must not yet use features that the previous version lacks
  */
 public record PeerSettings(
@@ -35,9 +35,9 @@ public record PeerSettings(
         HostPort httpAdvertised,
         Map<NodeId, HostPort> peers,
         SortedMap<NodeId, HostPort> initialMembers,
-        long life,
+        long runId,
         Limits limits,
-        PeerAuthenticator guard,
+        PeerAuthenticator authenticator,
         boolean holdsUpgrade) {
 
     public PeerSettings {
@@ -46,7 +46,7 @@ public record PeerSettings(
     }
 
     /** The same with another guard. */
-    public PeerSettings with(PeerAuthenticator other) {
+    public PeerSettings withAuthenticator(PeerAuthenticator newAuthenticator) {
         return new PeerSettings(
                 clusterId,
                 self,
@@ -55,9 +55,9 @@ public record PeerSettings(
                 httpAdvertised,
                 peers,
                 initialMembers,
-                life,
+                runId,
                 limits,
-                other,
+                newAuthenticator,
                 holdsUpgrade);
     }
 
@@ -89,22 +89,22 @@ public record PeerSettings(
      *
      * @param frameBytes the longest frame accepted from a peer
      * @param backlogBytes the maximum bytes queued on one connection; further frames are dropped
-     * @param handshake the timeout for connecting, and again for the handshake
-     * @param heartbeat the interval at which an idle side sends heartbeats; a connection is closed
-     *     after {@value Heartbeat#MISSED} silent intervals
-     * @param firstRetry the longest wait before the first attempt to connect again
-     * @param longestRetry the longest wait before any later one
-     * @param answer the timeout for responding to a non-member, from its request until the response
-     *     is written
+     * @param handshakeTimeout the timeout for connecting, and again for the handshake
+     * @param heartbeatInterval the interval at which an idle side sends heartbeats; a connection is
+     *     closed after {@value Heartbeat#MAX_SILENT_INTERVALS} silent intervals
+     * @param initialRetryDelay the longest wait before the first attempt to connect again
+     * @param maxRetryDelay the longest wait before any later one
+     * @param responseTimeout the timeout for responding to a non-member, from its request until the
+     *     response is written
      */
     public record Limits(
             int frameBytes,
             int backlogBytes,
-            Duration handshake,
-            Duration heartbeat,
-            Duration firstRetry,
-            Duration longestRetry,
-            Duration answer) {
+            Duration handshakeTimeout,
+            Duration heartbeatInterval,
+            Duration initialRetryDelay,
+            Duration maxRetryDelay,
+            Duration responseTimeout) {
 
         /** Room in a frame for all that is not a value: key, context, dots, content types. */
         static final int FRAME_MARGIN_BYTES = 1 << 20;
@@ -112,7 +112,7 @@ public record PeerSettings(
         /**
          * An object may grow to this many times the limit of a value, before a write is rejected.
          */
-        private static final int OBJECT_FACTOR = 10;
+        private static final int RECORD_SIZE_FACTOR = 10;
 
         /** Below this a burst of small messages would be dropped. */
         private static final int MIN_BACKLOG_BYTES = 32 << 20;
@@ -134,13 +134,13 @@ public record PeerSettings(
          * The limits where a value may have so many bytes: the largest object fits a frame, and two
          * the backlog.
          */
-        public static Limits forValuesOf(int valueBytes) {
-            int frame =
+        public static Limits forMaxValueBytes(int valueBytes) {
+            int maxFrameBytes =
                     Math.addExact(
-                            Math.multiplyExact(OBJECT_FACTOR, valueBytes), FRAME_MARGIN_BYTES);
+                            Math.multiplyExact(RECORD_SIZE_FACTOR, valueBytes), FRAME_MARGIN_BYTES);
             return new Limits(
-                    frame,
-                    Math.max(MIN_BACKLOG_BYTES, Math.addExact(frame, frame)),
+                    maxFrameBytes,
+                    Math.max(MIN_BACKLOG_BYTES, Math.addExact(maxFrameBytes, maxFrameBytes)),
                     Duration.ofSeconds(5),
                     Duration.ofSeconds(1),
                     Duration.ofMillis(50),

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param id its name
  * @param address the address at which it is contacted
  * @param connected whether a connection to it is open
- * @param tried whether a connection attempt has ended, successfully or not; a starting node waits
- *     for this
+ * @param connectionAttempted whether a connection attempt has ended, successfully or not; a
+ *     starting node waits for this
  * @param httpAddress its announced address for clients, null until its first handshake
  * @param incarnations those of its storage shards at its last handshake, empty until the first
  * @param acceptedVersion the newest version to which it is known to let the cluster upgrade
@@ -25,7 +25,7 @@ public record PeerStatus(
         NodeId id,
         HostPort address,
         boolean connected,
-        boolean tried,
+        boolean connectionAttempted,
         @Nullable HostPort httpAddress,
         List<Long> incarnations,
         ClusterVersion acceptedVersion,

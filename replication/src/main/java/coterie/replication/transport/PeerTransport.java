@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The node is built on {@link #shards()}, each with its environment and mailbox.
  *   <li>{@link #start} binds the port, connects to each member, and passes incoming messages to the
  *       listener.
- *   <li>{@link #membersAre} updates the members at any time.
+ *   <li>{@link #setMembers} updates the members at any time.
  * </ol>
  *
  * <p>Thread-safe.
@@ -47,20 +47,17 @@ public final class PeerTransport {
     private final List<ShardLoop> shards;
     private final NetClient client;
     private volatile List<PeerServer> servers = List.of();
-    private volatile @Nullable TransportParts started;
+    private volatile @Nullable TransportContext startedContext;
     private volatile boolean closed;
 
     private PeerTransport(
-            Vertx vertx,
-            PeerSettings settings,
-            int shardCount,
-            Consumer<Throwable> brokenInvariant) {
+            Vertx vertx, PeerSettings settings, int shardCount, Consumer<Throwable> onFatalError) {
         this.vertx = vertx;
         this.settings = settings;
         this.peers = new Peers(settings, counters);
         List<ShardLoop> loops = new ArrayList<>();
         for (int i = 0; i < shardCount; i++) {
-            loops.add(new ShardLoop(vertx, i, peers, brokenInvariant));
+            loops.add(new ShardLoop(vertx, i, peers, onFatalError));
         }
         this.shards = List.copyOf(loops);
         this.client =
@@ -69,7 +66,8 @@ public final class PeerTransport {
                                 .setTcpNoDelay(true)
                                 .setTcpKeepAlive(true)
                                 .setConnectTimeout(
-                                        Math.toIntExact(settings.limits().handshake().toMillis())));
+                                        Math.toIntExact(
+                                                settings.limits().handshakeTimeout().toMillis())));
     }
 
     /**
@@ -80,20 +78,17 @@ public final class PeerTransport {
      * @param settings who this node is and whom it knows
      * @param shardCount how many shards the node has, 1 to {@value ShardMap#MAX_SHARDS}; best no
      *     more than event loops
-     * @param brokenInvariant told of every exception that a task of a shard throws, on the shard's
+     * @param onFatalError told of every exception that a task of a shard throws, on the shard's
      *     loop: the shard's state is not to be trusted any more, so it should stop the node
      * @throws IllegalArgumentException where the number of shards is out of range
      */
     public static PeerTransport create(
-            Vertx vertx,
-            PeerSettings settings,
-            int shardCount,
-            Consumer<Throwable> brokenInvariant) {
+            Vertx vertx, PeerSettings settings, int shardCount, Consumer<Throwable> onFatalError) {
         if (shardCount < 1 || shardCount > ShardMap.MAX_SHARDS) {
             throw new IllegalArgumentException(
                     shardCount + " shards: 1 to " + ShardMap.MAX_SHARDS + " are allowed");
         }
-        return new PeerTransport(vertx, settings, shardCount, brokenInvariant);
+        return new PeerTransport(vertx, settings, shardCount, onFatalError);
     }
 
     /** The loops, by the shards' numbers. */
@@ -112,27 +107,29 @@ public final class PeerTransport {
      */
     public Future<Integer> start(
             PeerListener listener, Supplier<List<Long>> incarnations, Supplier<Epoch> epoch) {
-        peers.listen(listener);
+        peers.setListener(listener);
         Handshake handshake = new Handshake(settings, peers, shards.size(), incarnations, epoch);
-        TransportParts parts =
-                new TransportParts(
+        TransportContext context =
+                new TransportContext(
                         settings.limits(),
                         peers,
                         handshake,
                         counters,
                         new RejectionLog(),
-                        settings.guard());
-        servers = shards.stream().map(loop -> new PeerServer(vertx, loop, parts)).toList();
+                        settings.authenticator());
+        servers = shards.stream().map(loop -> new PeerServer(vertx, loop, context)).toList();
         Future<HostPort> bind =
                 NameLookup.SYSTEM.resolve(settings.bind(), shards.getFirst().context());
         Future<Integer> port = bind.map(HostPort::port);
         for (PeerServer server : servers) {
-            port = port.compose(bound -> server.listen(new HostPort(bind.result().host(), bound)));
+            port =
+                    port.compose(boundPort ->
+                            server.listen(new HostPort(bind.result().host(), boundPort)));
         }
         return port.onSuccess(
                         _ -> {
-                            started = parts;
-                            follow(parts);
+                            startedContext = context;
+                            reconcileConnections(context);
                         })
                 .onFailure(_ -> close());
     }
@@ -141,28 +138,28 @@ public final class PeerTransport {
      * From now on these are the members: connections to new ones are opened, and all those to and
      * from others, or to another address than the present one, are closed permanently. What is then
      * sent to others is dropped and counted, and their handshakes are rejected. The listener has
-     * heard {@link PeerListener#disconnected} of all who are gone when this returns, and hears
+     * heard {@link PeerListener#onDisconnected} of all who are gone when this returns, and hears
      * nothing more of them.
      *
      * <p>From any thread, before the start or after it, but not from within {@link PeerListener}'s
      * methods.
      *
      * @param members the peer addresses of all members, with or without this node's own
-     * @param former all who have been members and are no more; they are told so
+     * @param formerMembers all who have been members and are no more; they are told so
      * @throws IllegalArgumentException where a member stands among the former ones, too; then
      *     nothing is changed
      */
-    public void membersAre(Map<NodeId, HostPort> members, Set<NodeId> former) {
+    public void setMembers(Map<NodeId, HostPort> members, Set<NodeId> formerMembers) {
         for (NodeId member : members.keySet()) {
-            if (former.contains(member)) {
+            if (formerMembers.contains(member)) {
                 throw new IllegalArgumentException(
                         "node " + member + " cannot be a member and a former one");
             }
         }
-        peers.membersAre(members, former);
-        TransportParts parts = started;
-        if (parts != null) {
-            follow(parts);
+        peers.setMembers(members, formerMembers);
+        TransportContext context = startedContext;
+        if (context != null) {
+            reconcileConnections(context);
         }
     }
 
@@ -170,8 +167,8 @@ public final class PeerTransport {
      * From now on this is the cluster's own id, told in each handshake: whoever knows of another
      * one is rejected. From any thread.
      */
-    public void clusterIs(@Nullable ClusterId agreed) {
-        peers.clusterIs(agreed);
+    public void setClusterId(@Nullable ClusterId clusterId) {
+        peers.setClusterId(clusterId);
     }
 
     /** From now on peers that do not support the version are rejected. */
@@ -180,19 +177,19 @@ public final class PeerTransport {
     }
 
     /** A member may be found at this address, if not where the others say. From any thread. */
-    public void mayBeAt(NodeId member, HostPort address) {
+    public void setAlternateAddress(NodeId member, HostPort address) {
         Peer peer = peers.get(member);
         if (peer != null) {
-            peer.mayBeAt(address, false);
+            peer.setAlternateAddress(address, false);
         }
     }
 
     /**
      * Has the listener answer the requests of strangers, from any thread; until then nobody does.
      */
-    public void answerStrangersBy(NonMemberListener listener) {
+    public void setNonMemberListener(NonMemberListener listener) {
         if (!closed) {
-            peers.answerBy(listener);
+            peers.setNonMemberListener(listener);
         }
     }
 
@@ -200,14 +197,14 @@ public final class PeerTransport {
      * Each loop goes by the peers as they are when its turn comes, so it does not matter how many
      * changes there were until then, or in which order they are told.
      */
-    private void follow(TransportParts parts) {
+    private void reconcileConnections(TransportContext context) {
         for (ShardLoop loop : shards) {
             loop.context()
                     .runOnContext(_ -> {
                         if (!closed) {
-                            loop.follow(
+                            loop.reconcileConnections(
                                     peers.all(),
-                                    peer -> new OutgoingConnection(loop, peer, parts, client));
+                                    peer -> new OutgoingConnection(loop, peer, context, client));
                         }
                     });
         }
@@ -233,18 +230,18 @@ public final class PeerTransport {
      */
     public Future<Void> close() {
         closed = true;
-        peers.listen(null);
-        peers.answerBy(null);
-        return end(PeerServer::close, ShardLoop::closeConnections);
+        peers.setListener(null);
+        peers.setNonMemberListener(null);
+        return shutDown(PeerServer::close, ShardLoop::closeConnections);
     }
 
-    private Future<Void> end(
+    private Future<Void> shutDown(
             Function<PeerServer, Future<Void>> closeServer,
             Function<ShardLoop, Future<Void>> closeConnections) {
-        List<Future<Void>> ends = new ArrayList<>();
-        servers.forEach(server -> ends.add(closeServer.apply(server)));
-        shards.forEach(loop -> ends.add(closeConnections.apply(loop)));
-        return Future.join(ends).<Void>mapEmpty().eventually(client::close);
+        List<Future<Void>> closeFutures = new ArrayList<>();
+        servers.forEach(server -> closeFutures.add(closeServer.apply(server)));
+        shards.forEach(loop -> closeFutures.add(closeConnections.apply(loop)));
+        return Future.join(closeFutures).<Void>mapEmpty().eventually(client::close);
     }
 
     /**
@@ -255,9 +252,9 @@ public final class PeerTransport {
      */
     public Future<Void> abort() {
         closed = true;
-        peers.listen(null);
-        peers.answerBy(null);
+        peers.setListener(null);
+        peers.setNonMemberListener(null);
         shards.forEach(ShardLoop::stop);
-        return end(PeerServer::abort, ShardLoop::abortConnections);
+        return shutDown(PeerServer::abort, ShardLoop::abortConnections);
     }
 }

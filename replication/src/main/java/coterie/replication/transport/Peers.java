@@ -20,19 +20,20 @@ final class Peers {
 
     private final NodeId self;
     private final TransportCounters counters;
-    private volatile Known known = new Known(Collections.emptySortedMap(), Set.of());
+    private volatile MemberSnapshot snapshot =
+            new MemberSnapshot(Collections.emptySortedMap(), Set.of());
     private volatile @Nullable PeerListener listener;
-    private volatile @Nullable NonMemberListener strangers;
-    private volatile @Nullable ClusterId cluster;
-    private volatile ClusterVersion version = ClusterVersion.V0_1;
+    private volatile @Nullable NonMemberListener nonMemberListener;
+    private volatile @Nullable ClusterId clusterId;
+    private volatile ClusterVersion requiredVersion = ClusterVersion.V0_1;
 
     /** An immutable snapshot of the current peers and the former members. */
-    private record Known(SortedMap<NodeId, Peer> peers, Set<NodeId> former) {}
+    private record MemberSnapshot(SortedMap<NodeId, Peer> peers, Set<NodeId> formerMembers) {}
 
     Peers(PeerSettings settings, TransportCounters counters) {
         this.self = settings.self();
         this.counters = counters;
-        membersAre(settings.peers(), Set.of());
+        setMembers(settings.peers(), Set.of());
     }
 
     NodeId self() {
@@ -44,115 +45,115 @@ final class Peers {
      * was agreed on, stays as it is; any other is retired before it is replaced, so that all that
      * is said of it comes before anything is said of its successor.
      */
-    synchronized void membersAre(Map<NodeId, HostPort> members, Set<NodeId> former) {
-        SortedMap<NodeId, Peer> before = known.peers();
-        for (Peer peer : before.values()) {
-            if (!peer.staysAt(members.get(peer.id()))) {
+    synchronized void setMembers(Map<NodeId, HostPort> members, Set<NodeId> formerMembers) {
+        SortedMap<NodeId, Peer> oldPeers = snapshot.peers();
+        for (Peer peer : oldPeers.values()) {
+            if (!peer.confirmAddress(members.get(peer.id()))) {
                 peer.retire();
             }
         }
-        SortedMap<NodeId, Peer> next = new TreeMap<>();
+        SortedMap<NodeId, Peer> newPeers = new TreeMap<>();
         members.forEach((id, address) -> {
             if (!id.equals(self)) {
-                Peer present = before.get(id);
-                next.put(
+                Peer existing = oldPeers.get(id);
+                newPeers.put(
                         id,
-                        present == null || present.isRetired()
+                        existing == null || existing.isRetired()
                                 ? new Peer(id, address, this)
-                                : present);
+                                : existing);
             }
         });
-        known = new Known(next, Set.copyOf(former));
+        snapshot = new MemberSnapshot(newPeers, Set.copyOf(formerMembers));
     }
 
     /** From now on this is the cluster's own id. */
-    void clusterIs(@Nullable ClusterId agreed) {
-        cluster = agreed;
+    void setClusterId(@Nullable ClusterId id) {
+        clusterId = id;
     }
 
     /** From now on peers that do not support the version are rejected. */
     void requireVersion(ClusterVersion required) {
-        version = required;
+        requiredVersion = required;
     }
 
-    ClusterVersion version() {
-        return version;
+    ClusterVersion requiredVersion() {
+        return requiredVersion;
     }
 
     /** The cluster's own id, or null where this node does not know of any. */
-    @Nullable ClusterId cluster() {
-        return cluster;
+    @Nullable ClusterId clusterId() {
+        return clusterId;
     }
 
     /** The peer of that name, or null where it is no member. */
     @Nullable Peer get(NodeId id) {
-        return known.peers().get(id);
+        return snapshot.peers().get(id);
     }
 
     /** Whether one of that name has left or was removed. */
-    boolean isFormer(NodeId id) {
-        return known.former().contains(id);
+    boolean isFormerMember(NodeId id) {
+        return snapshot.formerMembers().contains(id);
     }
 
     /** All peers in the order of their names. */
     List<Peer> all() {
-        return List.copyOf(known.peers().values());
+        return List.copyOf(snapshot.peers().values());
     }
 
     /**
      * From now on the listener hears of everything; what came before is lost. Null: nobody hears of
      * anything.
      */
-    void listen(@Nullable PeerListener next) {
-        listener = next;
+    void setListener(@Nullable PeerListener newListener) {
+        listener = newListener;
     }
 
     /** From now on the listener answers strangers. Null: nobody does. */
-    void answerBy(@Nullable NonMemberListener next) {
-        strangers = next;
+    void setNonMemberListener(@Nullable NonMemberListener newListener) {
+        nonMemberListener = newListener;
     }
 
     /** Who answers strangers, or null where nobody does. */
-    @Nullable NonMemberListener strangers() {
-        return strangers;
+    @Nullable NonMemberListener nonMemberListener() {
+        return nonMemberListener;
     }
 
-    void received(NodeId from, Message message) {
-        PeerListener hears = listener;
-        if (hears != null) {
-            hears.received(from, message);
+    void notifyReceived(NodeId from, Message message) {
+        PeerListener currentListener = listener;
+        if (currentListener != null) {
+            currentListener.onMessage(from, message);
         }
     }
 
-    void connected(NodeId peer) {
-        PeerListener hears = listener;
-        if (hears != null) {
-            hears.connected(peer);
+    void notifyConnected(NodeId peer) {
+        PeerListener currentListener = listener;
+        if (currentListener != null) {
+            currentListener.onConnected(peer);
         }
     }
 
-    void disconnected(NodeId peer) {
-        PeerListener hears = listener;
-        if (hears != null) {
-            hears.disconnected(peer);
+    void notifyDisconnected(NodeId peer) {
+        PeerListener currentListener = listener;
+        if (currentListener != null) {
+            currentListener.onDisconnected(peer);
         }
     }
 
-    void turnedAway(NodeId by, String detail) {
-        PeerListener hears = listener;
-        if (hears != null) {
-            hears.turnedAway(by, detail);
+    void notifyRejectedAsFormerMember(NodeId peer, String detail) {
+        PeerListener currentListener = listener;
+        if (currentListener != null) {
+            currentListener.onRejectedAsFormerMember(peer, detail);
         }
     }
 
-    void ahead(NodeId stranger, Epoch epoch) {
-        PeerListener hears = listener;
-        if (hears != null) {
-            hears.ahead(stranger, epoch);
+    void notifyUnknownNodeWithNewerEpoch(NodeId node, Epoch epoch) {
+        PeerListener currentListener = listener;
+        if (currentListener != null) {
+            currentListener.onUnknownNodeWithNewerEpoch(node, epoch);
         }
     }
 
-    void dropped() {
+    void countDroppedSend() {
         counters.droppedSends.increment();
     }
 }

@@ -14,21 +14,21 @@ import org.slf4j.LoggerFactory;
 final class RejectionLog {
 
     /** How many rejections are remembered. */
-    static final int REMEMBERED = 256;
+    static final int MAX_ENTRIES = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(RejectionLog.class);
 
-    private final SequencedMap<Said, Boolean> said = new LinkedHashMap<>();
+    private final SequencedMap<LoggedRejection, Boolean> recentRejections = new LinkedHashMap<>();
 
-    private record Said(String remoteHost, RejectionReason reason, String detail) {}
+    private record LoggedRejection(String remoteHost, RejectionReason reason, String detail) {}
 
     /** Logs the rejection, unless it was logged lately. */
     synchronized boolean log(String remoteHost, RejectionReason reason, String detail) {
-        if (said.put(new Said(remoteHost, reason, detail), true) != null) {
+        if (recentRejections.put(new LoggedRejection(remoteHost, reason, detail), true) != null) {
             return false;
         }
-        if (said.size() > REMEMBERED) {
-            said.pollFirstEntry();
+        if (recentRejections.size() > MAX_ENTRIES) {
+            recentRejections.pollFirstEntry();
         }
         LOG.warn("rejected a peer at {}: {}", remoteHost, detail);
         return true;

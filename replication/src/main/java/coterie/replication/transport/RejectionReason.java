@@ -26,11 +26,11 @@ public enum RejectionReason {
     /** The peer's id is that of a member that has left or was removed; it is never given again. */
     FORMER_MEMBER(9),
     /** Nobody answers a stranger's request, or not in time. */
-    NO_ANSWER(10),
+    NO_RESPONSE(10),
     /** The peer was given another list of founders. */
-    OTHER_FOUNDERS(11),
+    OTHER_INITIAL_MEMBERS(11),
     /** Another process runs as the peer, and was here before it. */
-    RUNS_TWICE(12),
+    DUPLICATE_PROCESS(12),
     /** The peer lacks the cluster's secret, or a certificate of its name. */
     UNTRUSTED(13);
 

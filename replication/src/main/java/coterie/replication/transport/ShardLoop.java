@@ -35,23 +35,23 @@ public final class ShardLoop {
     /**
      * The memory for encoding is kept up to this, so that large values do not grow it each time.
      */
-    private static final int KEPT_BYTES = 1 << 20;
+    private static final int MAX_RETAINED_BYTES = 1 << 20;
 
     private final int index;
     private final ContextInternal context;
     private final EventLoop loop;
-    private final Consumer<Throwable> brokenInvariant;
+    private final Consumer<Throwable> onFatalError;
     private final Map<NodeId, OutgoingConnection> connections = new HashMap<>();
     private final VertxEnvironment environment;
     private final VertxMailbox mailbox = new VertxMailbox(this);
-    private Output encoded = new Output();
+    private Output encodeBuffer = new Output();
     private volatile boolean stopped;
 
-    ShardLoop(Vertx vertx, int index, Peers peers, Consumer<Throwable> brokenInvariant) {
+    ShardLoop(Vertx vertx, int index, Peers peers, Consumer<Throwable> onFatalError) {
         this.index = index;
         this.context = ((VertxInternal) vertx).createEventLoopContext();
         this.loop = context.nettyEventLoop();
-        this.brokenInvariant = brokenInvariant;
+        this.onFatalError = onFatalError;
         this.environment = new VertxEnvironment(this, peers);
     }
 
@@ -83,21 +83,21 @@ public final class ShardLoop {
      * each peer that has none; on this loop only. The first loop opens its own at once, to know who
      * is there, the others when they have something to say.
      */
-    void follow(List<Peer> peers, Function<Peer, OutgoingConnection> connect) {
+    void reconcileConnections(List<Peer> peers, Function<Peer, OutgoingConnection> connect) {
         connections
                 .values()
                 .removeIf(connection -> {
-                    boolean gone = connection.peer().isRetired();
-                    if (gone) {
+                    boolean isRetired = connection.peer().isRetired();
+                    if (isRetired) {
                         var _ = connection.close();
                     }
-                    return gone;
+                    return isRetired;
                 });
         for (Peer peer : peers) {
             if (!peer.isRetired() && !connections.containsKey(peer.id())) {
                 OutgoingConnection connection = connect.apply(peer);
                 connections.put(peer.id(), connection);
-                peer.onSignOfLife(() -> execute(connection::retry));
+                peer.addRetryTask(() -> execute(connection::retry));
                 if (index == 0) {
                     connection.open();
                 }
@@ -106,7 +106,7 @@ public final class ShardLoop {
     }
 
     /** To whom it has connections, standing or not; on this loop only. */
-    List<HostPort> connectedTo() {
+    List<HostPort> connectionAddresses() {
         return connections.values().stream()
                 .map(connection -> connection.peer().address())
                 .sorted(Comparator.comparing(HostPort::toString))
@@ -131,11 +131,11 @@ public final class ShardLoop {
 
     /** A message's bytes, good until the next call; on this loop only. */
     Output encode(Message message) {
-        Output out = encoded;
+        Output out = encodeBuffer;
         out.clear();
         MessageCodec.encode(message, out);
-        if (out.array().length > KEPT_BYTES) {
-            encoded = new Output();
+        if (out.array().length > MAX_RETAINED_BYTES) {
+            encodeBuffer = new Output();
         }
         return out;
     }
@@ -155,15 +155,15 @@ public final class ShardLoop {
 
     /** Closes all connections once what waits is written; from any thread. */
     Future<Void> closeConnections() {
-        return end(OutgoingConnection::close);
+        return closeAll(OutgoingConnection::close);
     }
 
     /** Closes all connections as a dying process would; from any thread. */
     Future<Void> abortConnections() {
-        return end(OutgoingConnection::abort);
+        return closeAll(OutgoingConnection::abort);
     }
 
-    private Future<Void> end(Function<OutgoingConnection, Future<Void>> close) {
+    private Future<Void> closeAll(Function<OutgoingConnection, Future<Void>> close) {
         Promise<Void> done = Promise.promise();
         context.runOnContext(_ ->
                 Future.join(connections.values().stream().map(close).toList())
@@ -183,8 +183,8 @@ public final class ShardLoop {
         }
         try {
             task.run();
-        } catch (Throwable broken) {
-            brokenInvariant.accept(broken);
+        } catch (Throwable failure) {
+            onFatalError.accept(failure);
         }
     }
 }

@@ -28,37 +28,37 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedSecretHandshake extends ChannelDuplexHandler {
 
-    static final int MARK = 'S';
+    static final int MARKER = 'S';
 
-    private static final int BYTES = 32;
+    private static final int PAYLOAD_BYTES = 32;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final List<String> secrets;
-    private final boolean calls;
-    private final byte[] ownNonce = new byte[BYTES];
-    private final ByteBuffer step = ByteBuffer.allocate(1 + BYTES);
-    private final List<Runnable> heldWrites = new ArrayList<>(1);
-    private byte @Nullable [] otherNonce;
-    private boolean isProven;
+    private final boolean isCaller;
+    private final byte[] localNonce = new byte[PAYLOAD_BYTES];
+    private final ByteBuffer stepBuffer = ByteBuffer.allocate(1 + PAYLOAD_BYTES);
+    private final List<Runnable> deferredWrites = new ArrayList<>(1);
+    private byte @Nullable [] remoteNonce;
+    private boolean isAuthenticated;
     private boolean isRejected;
 
-    private SharedSecretHandshake(List<String> secrets, boolean calls) {
+    private SharedSecretHandshake(List<String> secrets, boolean isCaller) {
         this.secrets = secrets;
-        this.calls = calls;
-        RANDOM.nextBytes(ownNonce);
+        this.isCaller = isCaller;
+        RANDOM.nextBytes(localNonce);
     }
 
-    static SharedSecretHandshake calling(String secret) {
+    static SharedSecretHandshake forCaller(String secret) {
         return new SharedSecretHandshake(List.of(secret), true);
     }
 
-    static SharedSecretHandshake listening(List<String> secrets) {
+    static SharedSecretHandshake forListener(List<String> secrets) {
         return new SharedSecretHandshake(secrets, false);
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        send(context, ownNonce);
+        send(context, localNonce);
     }
 
     @Override
@@ -66,12 +66,14 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
             throws GeneralSecurityException {
         ByteBuf in = (ByteBuf) message;
         try {
-            while (!isProven && !isRejected && in.isReadable()) {
-                if (!step.put(in.readByte()).hasRemaining()) {
-                    take(context, Arrays.copyOfRange(step.clear().array(), 1, 1 + BYTES));
+            while (!isAuthenticated && !isRejected && in.isReadable()) {
+                if (!stepBuffer.put(in.readByte()).hasRemaining()) {
+                    onStep(
+                            context,
+                            Arrays.copyOfRange(stepBuffer.clear().array(), 1, 1 + PAYLOAD_BYTES));
                 }
             }
-            if (isProven && in.isReadable()) {
+            if (isAuthenticated && in.isReadable()) {
                 context.fireChannelRead(in.retain());
             }
         } finally {
@@ -79,21 +81,22 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
         }
     }
 
-    private void take(ChannelHandlerContext context, byte[] said) throws GeneralSecurityException {
-        if (step.get(0) == MARK && otherNonce == null) {
-            otherNonce = said;
-            if (calls) {
-                send(context, proof(secrets.getFirst(), true));
+    private void onStep(ChannelHandlerContext context, byte[] payload)
+            throws GeneralSecurityException {
+        if (stepBuffer.get(0) == MARKER && remoteNonce == null) {
+            remoteNonce = payload;
+            if (isCaller) {
+                send(context, hmac(secrets.getFirst(), true));
             }
             return;
         }
         for (String secret : secrets) {
-            if (otherNonce != null && MessageDigest.isEqual(said, proof(secret, !calls))) {
-                if (!calls) {
-                    send(context, proof(secret, false));
+            if (remoteNonce != null && MessageDigest.isEqual(payload, hmac(secret, !isCaller))) {
+                if (!isCaller) {
+                    send(context, hmac(secret, false));
                 }
-                isProven = true;
-                release(context);
+                isAuthenticated = true;
+                flushDeferredWrites(context);
                 return;
             }
         }
@@ -102,16 +105,16 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
     }
 
     /** The side is part of what is signed, so that no proof can be sent back as the answer. */
-    private byte[] proof(String secret, boolean ofCaller) throws GeneralSecurityException {
+    private byte[] hmac(String secret, boolean isFromCaller) throws GeneralSecurityException {
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(new SecretKeySpec(secret.getBytes(UTF_8), mac.getAlgorithm()));
-        mac.update((ofCaller ? "coterie caller" : "coterie listener").getBytes(UTF_8));
-        mac.update(calls ? ownNonce : otherNonce);
-        return mac.doFinal(calls ? otherNonce : ownNonce);
+        mac.update((isFromCaller ? "coterie caller" : "coterie listener").getBytes(UTF_8));
+        mac.update(isCaller ? localNonce : remoteNonce);
+        return mac.doFinal(isCaller ? remoteNonce : localNonce);
     }
 
     private static void send(ChannelHandlerContext context, byte[] bytes) {
-        var _ = context.writeAndFlush(Unpooled.buffer().writeByte(MARK).writeBytes(bytes));
+        var _ = context.writeAndFlush(Unpooled.buffer().writeByte(MARKER).writeBytes(bytes));
     }
 
     /**
@@ -120,13 +123,13 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
      */
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-        if (isProven
-                || !calls
+        if (isAuthenticated
+                || !isCaller
                 || !((ByteBuf) message).isReadable()
                 || !context.channel().isActive()) {
             var _ = context.write(message, promise);
         } else {
-            heldWrites.add(() -> {
+            deferredWrites.add(() -> {
                 var _ = context.write(message, promise);
             });
         }
@@ -135,13 +138,13 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
     /** What was held fails on the closed channel, which frees it. */
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        release(context);
+        flushDeferredWrites(context);
         context.fireChannelInactive();
     }
 
-    private void release(ChannelHandlerContext context) {
-        heldWrites.forEach(Runnable::run);
-        heldWrites.clear();
+    private void flushDeferredWrites(ChannelHandlerContext context) {
+        deferredWrites.forEach(Runnable::run);
+        deferredWrites.clear();
         context.flush();
     }
 }

@@ -20,24 +20,24 @@ public final class Sockets {
     /**
      * Where to listen or to connect. Vert.x would ask for an address with a zone as for a name.
      *
-     * @param place from {@link NameLookup}, since Vert.x would resolve a name on the event loop
+     * @param endpoint from {@link NameLookup}, since Vert.x would resolve a name on the event loop
      */
-    public static SocketAddress address(HostPort place) {
-        return place.host().indexOf('%') < 0
-                ? SocketAddress.inetSocketAddress(place.port(), place.host())
+    public static SocketAddress address(HostPort endpoint) {
+        return endpoint.host().indexOf('%') < 0
+                ? SocketAddress.inetSocketAddress(endpoint.port(), endpoint.host())
                 : SocketAddress.inetSocketAddress(
-                        new InetSocketAddress(place.host(), place.port()));
+                        new InetSocketAddress(endpoint.host(), endpoint.port()));
     }
 
     /**
      * Hands over what the socket brings, good until the call returns. Vert.x's own handler would
      * first copy it into the heap.
      */
-    static void receive(NetSocketInternal socket, Consumer<Buffer> chunks) {
+    static void receive(NetSocketInternal socket, Consumer<Buffer> onChunk) {
         socket.messageHandler(message -> {
             ByteBuf bytes = (ByteBuf) message;
             try {
-                chunks.accept(BufferInternal.buffer(bytes.slice()));
+                onChunk.accept(BufferInternal.buffer(bytes.slice()));
             } finally {
                 bytes.release();
             }

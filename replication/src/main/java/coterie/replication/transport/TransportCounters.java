@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.LongAdder;
 /** The counters that the connections of all event loops share. */
 final class TransportCounters {
 
-    final AtomicInteger outgoing = new AtomicInteger();
-    final AtomicInteger incoming = new AtomicInteger();
+    final AtomicInteger outgoingConnections = new AtomicInteger();
+    final AtomicInteger incomingConnections = new AtomicInteger();
     final LongAdder framesIn = new LongAdder();
     final LongAdder framesOut = new LongAdder();
     final LongAdder bytesIn = new LongAdder();
@@ -19,21 +19,21 @@ final class TransportCounters {
     final LongAdder malformedFrames = new LongAdder();
     final LongAdder unknownMessages = new LongAdder();
     final LongAdder droppedSends = new LongAdder();
-    private final Map<RejectionReason, LongAdder> rejected = byReason();
-    private final Map<RejectionReason, LongAdder> rejectedByPeers = byReason();
+    private final Map<RejectionReason, LongAdder> rejected = newCountersByReason();
+    private final Map<RejectionReason, LongAdder> rejectedByPeers = newCountersByReason();
 
-    void rejected(RejectionReason reason) {
+    void countRejection(RejectionReason reason) {
         count(rejected, reason);
     }
 
-    void rejectedByPeer(RejectionReason reason) {
+    void countRejectionByPeer(RejectionReason reason) {
         count(rejectedByPeers, reason);
     }
 
     TransportStatistics snapshot() {
         return new TransportStatistics(
-                outgoing.get(),
-                incoming.get(),
+                outgoingConnections.get(),
+                incomingConnections.get(),
                 framesIn.sum(),
                 framesOut.sum(),
                 bytesIn.sum(),
@@ -46,7 +46,7 @@ final class TransportCounters {
                 sums(rejectedByPeers));
     }
 
-    private static Map<RejectionReason, LongAdder> byReason() {
+    private static Map<RejectionReason, LongAdder> newCountersByReason() {
         Map<RejectionReason, LongAdder> counts = new EnumMap<>(RejectionReason.class);
         for (RejectionReason reason : RejectionReason.values()) {
             counts.put(reason, new LongAdder());

@@ -40,9 +40,9 @@ final class VertxEnvironment implements Environment {
     @Override
     public void send(NodeId to, Message message) {
         if (to.equals(peers.self())) {
-            loop.execute(() -> peers.received(to, message));
+            loop.execute(() -> peers.notifyReceived(to, message));
         } else if (!loop.send(to, message)) {
-            peers.dropped();
+            peers.countDroppedSend();
         }
     }
 
@@ -52,7 +52,7 @@ final class VertxEnvironment implements Environment {
     }
 
     @Override
-    public Timer after(long delayNanos, Runnable task) {
+    public Timer schedule(long delayNanos, Runnable task) {
         return loop.schedule(delayNanos, task);
     }
 }

@@ -68,7 +68,7 @@ class FeedCursorTest {
         String text = CURSOR.encode(FILTER);
         Fuzz.texts(
                 List.of(text),
-                one -> assertThat(FeedCursor.decode(one, FILTER)).isEqualTo(CURSOR),
+                mutated -> assertThat(FeedCursor.decode(mutated, FILTER)).isEqualTo(CURSOR),
                 MalformedException.class);
         byte[] bytes = Base64.getUrlDecoder().decode(text);
         Fuzz.bytes(
@@ -79,7 +79,7 @@ class FeedCursorTest {
     }
 
     @Test
-    void aRestoredClusterHasOtherFeeds() {
+    void restoringClusterChangesFeedIds() {
         ClusterMetadata state =
                 ClusterMetadata.initial(Ring.initial(List.of(Member.of(N1)), 2))
                         .apply(
@@ -101,12 +101,12 @@ class FeedCursorTest {
     }
 
     @Test
-    void messagesKeepTheirBytesAndCorruptOnesAreReadOrRejected() throws MalformedException {
+    void messagesRoundTripAndCorruptMessagesAreDecodedOrRejected() throws MalformedException {
         Stamp stamp = new Stamp(1, -2, 3);
         FeedPeerRequest.Changes changes =
                 new FeedPeerRequest.Changes(
                         1, Epoch.FIRST, 255, new ChangeScan(FILTER, 5, POSITION, 9));
-        List<byte[]> all =
+        List<byte[]> encodedMessages =
                 Stream.<Message>of(
                                 changes,
                                 new FeedPeerRequest.AwaitChanges(changes, 50),
@@ -116,7 +116,7 @@ class FeedCursorTest {
                                         3,
                                         new StampScan(true, POSITION, List.of(KEY))),
                                 new FeedPeerRequest.Watch(1, Epoch.FIRST, KEY, true, stamp, 50),
-                                new PeerReply.Stamped(1, Epoch.FIRST, List.of(stamp)),
+                                new PeerReply.StampsReply(1, Epoch.FIRST, List.of(stamp)),
                                 new PeerReply.ChangePage(
                                         1,
                                         Epoch.FIRST,
@@ -135,16 +135,16 @@ class FeedCursorTest {
                                                 true)))
                         .map(FeedCursorTest::encode)
                         .toList();
-        for (byte[] bytes : all) {
+        for (byte[] bytes : encodedMessages) {
             assertThat(
                             encode(
-                                    ((MessageCodec.Known)
+                                    ((MessageCodec.KnownMessage)
                                                     MessageCodec.decode(bytes, 0, bytes.length))
                                             .message()))
                     .isEqualTo(bytes);
         }
         Fuzz.bytes(
-                Gen.oneOf(all),
+                Gen.oneOf(encodedMessages),
                 bytes -> MessageCodec.decode(bytes, 0, bytes.length),
                 MalformedException.class);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class QuorumTest {
 
-    private static final ReplicaCount QUORUM = ReplicaCount.Word.QUORUM;
+    private static final ReplicaCount QUORUM = ReplicaCount.Symbolic.QUORUM;
 
     private static final BucketProperties BUCKET =
             new BucketProperties(
@@ -20,87 +20,88 @@ class QuorumTest {
         return new Quorum(n, required, Quorum.Kind.STRICT);
     }
 
-    private static @Nullable Quorum settle(
+    private static @Nullable Quorum resolve(
             @Nullable Integer n,
             @Nullable ReplicaCount count,
             ReplicaCount defaultCount,
-            int members) {
-        return settle(n, count, null, defaultCount, BUCKET, members);
+            int memberCount) {
+        return resolve(n, count, null, defaultCount, BUCKET, memberCount);
     }
 
-    private static @Nullable Quorum settle(
+    private static @Nullable Quorum resolve(
             @Nullable Integer n,
             @Nullable ReplicaCount count,
             Quorum.@Nullable Kind kind,
             ReplicaCount defaultCount,
             BucketProperties bucket,
-            int members) {
-        QuorumSpec terms = QuorumSpec.settle(n, count, kind, defaultCount, bucket, members);
-        return terms == null ? null : terms.among(members);
+            int memberCount) {
+        QuorumSpec quorum =
+                QuorumSpec.fromRequest(n, count, kind, defaultCount, bucket, memberCount);
+        return quorum == null ? null : quorum.resolve(memberCount);
     }
 
     @Test
-    void termsHoldForAnyNumberOfMembers() {
-        QuorumSpec terms = new QuorumSpec(3, QUORUM, Quorum.Kind.STRICT);
-        assertThat(QuorumSpec.settle(null, null, null, QUORUM, BUCKET, 1)).isEqualTo(terms);
-        assertThat(terms.among(1)).isEqualTo(strict(1, 1));
-        assertThat(terms.among(2)).isEqualTo(strict(2, 2));
-        assertThat(terms.among(9)).isEqualTo(strict(3, 2));
+    void quorumSpecResolvesForAnyMemberCount() {
+        QuorumSpec quorum = new QuorumSpec(3, QUORUM, Quorum.Kind.STRICT);
+        assertThat(QuorumSpec.fromRequest(null, null, null, QUORUM, BUCKET, 1)).isEqualTo(quorum);
+        assertThat(quorum.resolve(1)).isEqualTo(strict(1, 1));
+        assertThat(quorum.resolve(2)).isEqualTo(strict(2, 2));
+        assertThat(quorum.resolve(9)).isEqualTo(strict(3, 2));
     }
 
     @ParameterizedTest
     @CsvSource({"1,1", "2,2", "3,2", "4,3", "5,3", "9,5"})
     void aQuorumIsTheSmallestMajority(int n, int majority) {
-        assertThat(settle(n, null, QUORUM, 9)).isEqualTo(strict(n, majority));
-        assertThat(strict(n, majority).overlapsItself()).isTrue();
-        assertThat(majority == 1 || !strict(n, majority - 1).overlapsItself()).isTrue();
+        assertThat(resolve(n, null, QUORUM, 9)).isEqualTo(strict(n, majority));
+        assertThat(strict(n, majority).isStrictMajority()).isTrue();
+        assertThat(majority == 1 || !strict(n, majority - 1).isStrictMajority()).isTrue();
     }
 
     @Test
-    void aDefaultNAboveTheMembersCountsAsTheirNumber() {
-        assertThat(settle(null, null, QUORUM, 2)).isEqualTo(strict(2, 2));
+    void defaultNIsCappedAtMemberCount() {
+        assertThat(resolve(null, null, QUORUM, 2)).isEqualTo(strict(2, 2));
     }
 
     @Test
-    void anExplicitNAboveTheMembersIsRejected() {
-        assertThat(settle(4, null, QUORUM, 3)).isNull();
-        assertThat(settle(0, null, QUORUM, 3)).isNull();
+    void explicitNAboveMemberCountIsRejected() {
+        assertThat(resolve(4, null, QUORUM, 3)).isNull();
+        assertThat(resolve(0, null, QUORUM, 3)).isNull();
     }
 
     @Test
-    void nineIsTheMostHoweverManyMembersThereAre() {
-        assertThat(settle(9, null, QUORUM, 100)).isEqualTo(strict(9, 5));
-        assertThat(settle(10, null, QUORUM, 100)).isNull();
+    void nAboveNineIsRejectedEvenInLargeCluster() {
+        assertThat(resolve(9, null, QUORUM, 100)).isEqualTo(strict(9, 5));
+        assertThat(resolve(10, null, QUORUM, 100)).isNull();
     }
 
     @Test
-    void aDefaultCountAboveNCountsAsN() {
-        assertThat(settle(1, null, new ReplicaCount.Exactly(2), 3)).isEqualTo(strict(1, 1));
+    void defaultCountIsCappedAtN() {
+        assertThat(resolve(1, null, new ReplicaCount.Exactly(2), 3)).isEqualTo(strict(1, 1));
     }
 
     @Test
     void anExplicitCountAboveNIsRejected() {
-        assertThat(settle(2, new ReplicaCount.Exactly(3), QUORUM, 3)).isNull();
-        assertThat(settle(2, new ReplicaCount.Exactly(0), QUORUM, 3)).isNull();
-        assertThat(settle(2, ReplicaCount.Word.ALL, QUORUM, 3)).isEqualTo(strict(2, 2));
-        assertThat(settle(2, ReplicaCount.Word.ONE, QUORUM, 3)).isEqualTo(strict(2, 1));
+        assertThat(resolve(2, new ReplicaCount.Exactly(3), QUORUM, 3)).isNull();
+        assertThat(resolve(2, new ReplicaCount.Exactly(0), QUORUM, 3)).isNull();
+        assertThat(resolve(2, ReplicaCount.Symbolic.ALL, QUORUM, 3)).isEqualTo(strict(2, 2));
+        assertThat(resolve(2, ReplicaCount.Symbolic.ONE, QUORUM, 3)).isEqualTo(strict(2, 1));
     }
 
     @Test
-    void theKindIsTheRequestsOrElseTheBuckets() {
-        assertThat(settle(3, null, Quorum.Kind.SLOPPY, QUORUM, BUCKET, 3))
+    void quorumKindComesFromRequestAndDefaultsToBucket() {
+        assertThat(resolve(3, null, Quorum.Kind.SLOPPY, QUORUM, BUCKET, 3))
                 .isEqualTo(new Quorum(3, 2, Quorum.Kind.SLOPPY));
-        assertThat(settle(3, null, null, QUORUM, BucketProperties.DEFAULT, 3))
+        assertThat(resolve(3, null, null, QUORUM, BucketProperties.DEFAULT, 3))
                 .isEqualTo(new Quorum(3, 2, Quorum.Kind.SLOPPY));
     }
 
     @Test
-    void noSloppyQuorumIsSureToMeetTheNext() {
-        assertThat(new Quorum(3, 3, Quorum.Kind.SLOPPY).overlapsItself()).isFalse();
+    void sloppyQuorumIsNeverAStrictMajority() {
+        assertThat(new Quorum(3, 3, Quorum.Kind.SLOPPY).isStrictMajority()).isFalse();
     }
 
     @Test
-    void anImpossibleQuorumCannotBeMade() {
+    void constructorRejectsOutOfRangeQuorum() {
         assertThatIllegalArgumentException().isThrownBy(() -> new Quorum(3, 4, Quorum.Kind.STRICT));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Quorum(10, 1, Quorum.Kind.STRICT));

@@ -32,66 +32,66 @@ class ClockSurveyTest {
     @Test
     void standbysNeitherBlockNorOutvoteTheMembersThatStoreData() {
         ClockSurvey survey = new ClockSurvey();
-        IntStream.range(0, 2).forEach(i -> survey.heard(new NodeId("n" + i), NOW, 0));
+        IntStream.range(0, 2).forEach(i -> survey.recordClock(new NodeId("n" + i), NOW, 0));
         assertThat(survey.clusterMillis(members(3, 4), SECOND_NANOS, 0)).isEqualTo(NOW);
 
-        IntStream.range(3, 7).forEach(i -> survey.heard(new NodeId("n" + i), 2 * NOW, 0));
+        IntStream.range(3, 7).forEach(i -> survey.recordClock(new NodeId("n" + i), 2 * NOW, 0));
         assertThat(survey.clusterMillis(members(3, 4), SECOND_NANOS, 0)).isEqualTo(NOW);
     }
 
     @Test
     void aStandbyBreaksATie() {
         ClockSurvey survey = new ClockSurvey();
-        survey.heard(new NodeId("n0"), NOW, 0);
+        survey.recordClock(new NodeId("n0"), NOW, 0);
         assertThat(survey.clusterMillis(members(2, 1), SECOND_NANOS, 0)).isEqualTo(Value.NO_TIME);
 
-        survey.heard(new NodeId("n2"), NOW, 0);
+        survey.recordClock(new NodeId("n2"), NOW, 0);
         assertThat(survey.clusterMillis(members(2, 1), SECOND_NANOS, 0)).isEqualTo(NOW);
     }
 
     @Test
-    void aMinorityOfWrongClocksCannotMoveTheTimeWhoeverIsSilent() {
+    void minorityOfWrongClocksCannotMoveTimeEvenWithMissingReports() {
         Property.forAll(
                 2_000,
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
                     int count = random.nextInt(1, 10);
-                    long wrong =
+                    long wrongMillis =
                             NOW
                                     + random.nextLong(
                                             -1L << random.nextInt(40), 1L << random.nextInt(40));
                     ClockSurvey survey = new ClockSurvey();
-                    int right = 0;
+                    int correctClocks = 0;
                     for (int i = 0; i < count; i++) {
                         if (i < (count - 1) / 2) {
-                            survey.heard(new NodeId("n" + i), wrong, 0);
+                            survey.recordClock(new NodeId("n" + i), wrongMillis, 0);
                         } else if (random.nextInt(4) > 0) {
-                            survey.heard(new NodeId("n" + i), NOW, 0);
-                            right++;
+                            survey.recordClock(new NodeId("n" + i), NOW, 0);
+                            correctClocks++;
                         }
                     }
                     long time = survey.clusterMillis(members(count), SECOND_NANOS, 0);
-                    if (time != Value.NO_TIME || right > count / 2) {
+                    if (time != Value.NO_TIME || correctClocks > count / 2) {
                         assertThat(time)
                                 .isBetween(
-                                        NOW - ClockSurvey.AGREEMENT_MILLIS,
-                                        NOW + ClockSurvey.AGREEMENT_MILLIS);
+                                        NOW - ClockSurvey.MAX_SPREAD_MILLIS,
+                                        NOW + ClockSurvey.MAX_SPREAD_MILLIS);
                     }
                 });
     }
 
     @Test
-    void aReportAdvancesUntilItIsTooOldOrWithdrawn() {
+    void clockReadingIsExtrapolatedUntilItExpiresOrIsRemoved() {
         ClockSurvey survey = new ClockSurvey();
-        NodeId only = new NodeId("n0");
-        survey.heard(only, NOW, 0);
+        NodeId member = new NodeId("n0");
+        survey.recordClock(member, NOW, 0);
         assertThat(survey.clusterMillis(members(1), SECOND_NANOS, SECOND_NANOS))
                 .isEqualTo(NOW + 1_000);
         assertThat(survey.clusterMillis(members(1), SECOND_NANOS, SECOND_NANOS + 1))
                 .isEqualTo(Value.NO_TIME);
-        survey.heard(only, NOW, 0);
-        survey.heard(only, Value.NO_TIME, 0);
+        survey.recordClock(member, NOW, 0);
+        survey.recordClock(member, Value.NO_TIME, 0);
         assertThat(survey.clusterMillis(members(1), SECOND_NANOS, 0)).isEqualTo(Value.NO_TIME);
     }
 }

@@ -1,6 +1,6 @@
 package coterie.replication.membership;
 
-import static coterie.replication.membership.Rehearsal.SECOND;
+import static coterie.replication.membership.RingTestCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -23,148 +23,148 @@ class DiskRegistrationTest {
     private static final NodeId N3 = new NodeId("n3");
     private static final NodeId N4 = new NodeId("n4");
 
-    private static Rehearsal met(int initialMembers) {
-        Rehearsal rehearsal = new Rehearsal(1, initialMembers);
-        rehearsal.run(25 * SECOND);
-        return rehearsal;
+    private static RingTestCluster bootstrappedCluster(int initialMembers) {
+        RingTestCluster cluster = new RingTestCluster(1, initialMembers);
+        cluster.advanceNanos(25 * SECOND);
+        return cluster;
     }
 
-    private static ClusterMetadata state(Rehearsal rehearsal, NodeId node) {
-        ClusterMetadata state = rehearsal.life(node).metadataLog.state();
+    private static ClusterMetadata state(RingTestCluster cluster, NodeId node) {
+        ClusterMetadata state = cluster.node(node).metadataLog.state();
         assertThat(state).isNotNull();
         return state;
     }
 
-    private static boolean isRegistered(Rehearsal rehearsal, NodeId node) {
-        return rehearsal.life(node).registration.isRegistered();
+    private static boolean isRegistered(RingTestCluster cluster, NodeId node) {
+        return cluster.node(node).registration.isRegistered();
     }
 
     @Test
-    void aNodeThatIsToldOfNoDiskProposesNone() {
-        Rehearsal rehearsal = met(3);
-        rehearsal.propose(N1, new Command.SetDisk(N2, 5));
-        rehearsal.run(30 * SECOND);
+    void nodeWithoutDiskIdProposesNoRegistration() {
+        RingTestCluster cluster = bootstrappedCluster(3);
+        cluster.propose(N1, new Command.SetDisk(N2, 5));
+        cluster.advanceNanos(30 * SECOND);
 
-        assertThat(state(rehearsal, N1).strong().disks())
+        assertThat(state(cluster, N1).strong().disks())
                 .containsExactly(Map.entry(N2, new RegisteredDisk(5, null)));
-        assertThat(isRegistered(rehearsal, N2)).isFalse();
+        assertThat(isRegistered(cluster, N2)).isFalse();
     }
 
     @Test
-    void aSecondDiskBringsANewEpochAndAFirstOneDoesNot() {
-        Rehearsal rehearsal = met(3);
-        rehearsal.replaceDisk(N2, 5);
-        assertThat(isRegistered(rehearsal, N2)).isFalse();
-        rehearsal.run(SECOND);
-        assertThat(isRegistered(rehearsal, N2)).isTrue();
-        assertThat(state(rehearsal, N1).membership().epoch()).isEqualTo(Epoch.FIRST);
+    void replacedDiskStartsNewEpochButFirstDiskDoesNot() {
+        RingTestCluster cluster = bootstrappedCluster(3);
+        cluster.replaceDisk(N2, 5);
+        assertThat(isRegistered(cluster, N2)).isFalse();
+        cluster.advanceNanos(SECOND);
+        assertThat(isRegistered(cluster, N2)).isTrue();
+        assertThat(state(cluster, N1).membership().epoch()).isEqualTo(Epoch.FIRST);
 
-        rehearsal.replaceDisk(N2, 6);
-        assertThat(isRegistered(rehearsal, N2)).isFalse();
-        rehearsal.run(SECOND);
-        assertThat(isRegistered(rehearsal, N2)).isTrue();
-        assertThat(state(rehearsal, N1).strong().disks())
+        cluster.replaceDisk(N2, 6);
+        assertThat(isRegistered(cluster, N2)).isFalse();
+        cluster.advanceNanos(SECOND);
+        assertThat(isRegistered(cluster, N2)).isTrue();
+        assertThat(state(cluster, N1).strong().disks())
                 .containsEntry(N2, new RegisteredDisk(6, new Epoch(2)));
-        assertThat(state(rehearsal, N1).membership().epoch()).isEqualTo(new Epoch(2));
+        assertThat(state(cluster, N1).membership().epoch()).isEqualTo(new Epoch(2));
 
-        rehearsal.crash(N2);
-        rehearsal.start(N2);
-        assertThat(isRegistered(rehearsal, N2)).as("after a restart, at once").isTrue();
-        rehearsal.run(30 * SECOND);
-        assertThat(state(rehearsal, N2).membership().epoch()).isEqualTo(new Epoch(2));
+        cluster.crash(N2);
+        cluster.start(N2);
+        assertThat(isRegistered(cluster, N2)).as("after a restart, at once").isTrue();
+        cluster.advanceNanos(30 * SECOND);
+        assertThat(state(cluster, N2).membership().epoch()).isEqualTo(new Epoch(2));
     }
 
     @Test
-    void itIsTriedUntilTheVotersAreThere() {
-        Rehearsal rehearsal = met(4);
+    void registrationIsRetriedUntilVotersAreAvailable() {
+        RingTestCluster cluster = bootstrappedCluster(4);
         List<NodeId> voters = List.of(N1, N2, N3);
-        voters.forEach(rehearsal::crash);
-        rehearsal.replaceDisk(N4, 5);
-        rehearsal.run(60 * SECOND);
-        assertThat(isRegistered(rehearsal, N4)).isFalse();
+        voters.forEach(cluster::crash);
+        cluster.replaceDisk(N4, 5);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(isRegistered(cluster, N4)).isFalse();
 
-        voters.forEach(rehearsal::start);
-        rehearsal.run(40 * SECOND);
-        assertThat(isRegistered(rehearsal, N4)).isTrue();
+        voters.forEach(cluster::start);
+        cluster.advanceNanos(40 * SECOND);
+        assertThat(isRegistered(cluster, N4)).isTrue();
     }
 
     /** A program that passes the first command over would also fail to read the next snapshot. */
     @Test
-    void theFirstDiskWaitsUntilAllMembersUnderstandAndTheOthersDoNot() {
-        Rehearsal rehearsal = met(3);
-        rehearsal.allUnderstand = false;
-        rehearsal.replaceDisk(N2, 5);
-        rehearsal.run(60 * SECOND);
-        assertThat(state(rehearsal, N1).strong().disks()).isEmpty();
+    void onlyFirstRegistrationWaitsForAllMembersToSupportStrongKeys() {
+        RingTestCluster cluster = bootstrappedCluster(3);
+        cluster.allSupportStrongKeys = false;
+        cluster.replaceDisk(N2, 5);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(state(cluster, N1).strong().disks()).isEmpty();
 
-        rehearsal.allUnderstand = true;
-        assertThat(rehearsal.life(N2).registration.wantStrongKeys()).isTrue();
-        rehearsal.run(SECOND);
-        assertThat(isRegistered(rehearsal, N2)).isTrue();
+        cluster.allSupportStrongKeys = true;
+        assertThat(cluster.node(N2).registration.requestStrongKeys()).isTrue();
+        cluster.advanceNanos(SECOND);
+        assertThat(isRegistered(cluster, N2)).isTrue();
 
-        rehearsal.allUnderstand = false;
-        rehearsal.replaceDisk(N3, 7);
-        rehearsal.run(SECOND);
-        assertThat(isRegistered(rehearsal, N3)).isTrue();
+        cluster.allSupportStrongKeys = false;
+        cluster.replaceDisk(N3, 7);
+        cluster.advanceNanos(SECOND);
+        assertThat(isRegistered(cluster, N3)).isTrue();
     }
 
     @Test
-    void aDiskThatIsPutBackByALateCommandIsReplacedAgain() {
-        Rehearsal rehearsal = met(3);
-        rehearsal.replaceDisk(N2, 6);
-        rehearsal.run(10 * SECOND);
-        rehearsal.propose(N1, new Command.SetDisk(N2, 5));
-        rehearsal.run(5 * SECOND);
+    void diskIsRegisteredAgainAfterDelayedCommandRestoresOldId() {
+        RingTestCluster cluster = bootstrappedCluster(3);
+        cluster.replaceDisk(N2, 6);
+        cluster.advanceNanos(10 * SECOND);
+        cluster.propose(N1, new Command.SetDisk(N2, 5));
+        cluster.advanceNanos(5 * SECOND);
 
-        assertThat(isRegistered(rehearsal, N2)).isTrue();
-        assertThat(state(rehearsal, N1).strong().disks())
+        assertThat(isRegistered(cluster, N2)).isTrue();
+        assertThat(state(cluster, N1).strong().disks())
                 .containsEntry(N2, new RegisteredDisk(6, new Epoch(3)));
     }
 
     @Test
-    void aChangeOfTheRingEndsThoughDisksAreReplacedAtEachStep() {
-        Rehearsal rehearsal = met(4);
-        rehearsal.replaceDisk(N2, 5);
-        rehearsal.nobodyFetches = true;
-        rehearsal.nobodyHandsOver = true;
-        rehearsal.propose(N1, new RingChange.Leave(N4, false));
-        rehearsal.run(20 * SECOND);
-        replaceDiskAt(rehearsal, Step.BEGIN, 6);
+    void ringChangeCompletesWhenDiskIsReplacedAtEachStep() {
+        RingTestCluster cluster = bootstrappedCluster(4);
+        cluster.replaceDisk(N2, 5);
+        cluster.areFetchesStalled = true;
+        cluster.areHandoversStalled = true;
+        cluster.propose(N1, new RingChange.Leave(N4, false));
+        cluster.advanceNanos(20 * SECOND);
+        replaceDiskAt(cluster, Step.BEGIN, 6);
 
-        rehearsal.nobodyFetches = false;
-        rehearsal.run(40 * SECOND);
-        replaceDiskAt(rehearsal, Step.SWITCH, 7);
+        cluster.areFetchesStalled = false;
+        cluster.advanceNanos(40 * SECOND);
+        replaceDiskAt(cluster, Step.SWITCH, 7);
 
-        rehearsal.nobodyHandsOver = false;
-        rehearsal.run(60 * SECOND);
-        Membership ended = state(rehearsal, N1).membership();
-        assertThat(ended.undertaking()).isNull();
-        assertThat(ended.former()).containsExactly(N4);
-        assertThat(ended.epoch()).isEqualTo(new Epoch(6));
-        assertThat(rehearsal.allAreAt(ended)).isTrue();
+        cluster.areHandoversStalled = false;
+        cluster.advanceNanos(60 * SECOND);
+        Membership finalMembership = state(cluster, N1).membership();
+        assertThat(finalMembership.pendingChange()).isNull();
+        assertThat(finalMembership.formerMembers()).containsExactly(N4);
+        assertThat(finalMembership.epoch()).isEqualTo(new Epoch(6));
+        assertThat(cluster.hasConvergedOn(finalMembership)).isTrue();
     }
 
-    private static void replaceDiskAt(Rehearsal rehearsal, Step step, long id) {
-        Membership before = state(rehearsal, N1).membership();
-        rehearsal.replaceDisk(N2, id);
-        rehearsal.run(SECOND);
-        Membership after = state(rehearsal, N1).membership();
+    private static void replaceDiskAt(RingTestCluster cluster, Step step, long id) {
+        Membership before = state(cluster, N1).membership();
+        cluster.replaceDisk(N2, id);
+        cluster.advanceNanos(SECOND);
+        Membership after = state(cluster, N1).membership();
         assertThat(after.epoch()).isEqualTo(before.epoch().next());
-        assertThat(after.undertaking()).isEqualTo(before.undertaking());
-        assertThat(after.undertaking()).extracting(PendingRingChange::step).isEqualTo(step);
+        assertThat(after.pendingChange()).isEqualTo(before.pendingChange());
+        assertThat(after.pendingChange()).extracting(PendingRingChange::step).isEqualTo(step);
     }
 
     @Test
-    void theCopiesAreAgreedOnAtOnceAndTheDisksWhenAClientAsks() {
-        Rehearsal rehearsal = met(3);
-        List.of(N1, N2, N3).forEach(node -> rehearsal.life(node).registration.diskIs(5));
-        rehearsal.run(30 * SECOND);
-        assertThat(state(rehearsal, N1).strong().copies()).isEqualTo(3);
-        assertThat(state(rehearsal, N1).strong().areInUse()).isFalse();
+    void replicaCountIsCommittedImmediatelyButDisksOnlyOnFirstRequest() {
+        RingTestCluster cluster = bootstrappedCluster(3);
+        List.of(N1, N2, N3).forEach(node -> cluster.node(node).registration.onDiskId(5));
+        cluster.advanceNanos(30 * SECOND);
+        assertThat(state(cluster, N1).strong().replicaCount()).isEqualTo(3);
+        assertThat(state(cluster, N1).strong().isInUse()).isFalse();
 
-        assertThat(rehearsal.life(N2).registration.wantStrongKeys()).isTrue();
-        rehearsal.run(SECOND);
+        assertThat(cluster.node(N2).registration.requestStrongKeys()).isTrue();
+        cluster.advanceNanos(SECOND);
 
-        assertThat(state(rehearsal, N1).strong().disks()).containsOnlyKeys(N1, N2, N3);
+        assertThat(state(cluster, N1).strong().disks()).containsOnlyKeys(N1, N2, N3);
     }
 }

@@ -23,14 +23,14 @@ import org.junit.jupiter.api.Test;
 class JoinCodecTest {
 
     private static final ClusterId CLUSTER = new ClusterId("0123456789abcdef");
-    private static final JoinRequest PLAIN =
+    private static final JoinRequest MINIMAL_REQUEST =
             new JoinRequest(
                     new Member(new NodeId("n4"), "a", 1),
                     new MemberAddress(new HostPort("h", 1), new HostPort("h", 2)),
                     null,
                     null,
                     new JoinRequest.Formats(1, 2, 3));
-    private static final JoinRequest FULL =
+    private static final JoinRequest FULL_REQUEST =
             new JoinRequest(
                     new Member(new NodeId("n4"), "a", 0),
                     new MemberAddress(new HostPort("h", 1), null),
@@ -47,31 +47,31 @@ class JoinCodecTest {
                             List.of(),
                             Bytes.copyOf(new byte[] {1, 2})));
 
-    private static void assertMalformed(byte[] request, String why) {
+    private static void assertMalformed(byte[] request, String expectedMessage) {
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> JoinCodec.decodeRequest(request))
-                .withMessageContaining(why);
+                .withMessageContaining(expectedMessage);
     }
 
     @Test
-    void whatIsAskedAndAnsweredSurvivesItsBytes() throws MalformedException {
-        for (JoinRequest request : List.of(PLAIN, FULL)) {
+    void requestsAndResponsesRoundTrip() throws MalformedException {
+        for (JoinRequest request : List.of(MINIMAL_REQUEST, FULL_REQUEST)) {
             byte[] bytes = JoinCodec.encode(request);
             assertThat(JoinCodec.decodeRequest(bytes)).isEqualTo(request);
             assertThat(JoinCodec.decodeRequest(Arrays.copyOf(bytes, bytes.length + 3)))
                     .as("with what a later version appends")
                     .isEqualTo(request);
         }
-        assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(JOINED))).isEqualTo(JOINED);
+        assertThat(JoinCodec.decodeResponse(JoinCodec.encode(JOINED))).isEqualTo(JOINED);
         for (Reason reason : Reason.values()) {
-            JoinResponse rejected = new JoinResponse.Refused(reason, "no");
-            assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(rejected))).isEqualTo(rejected);
+            JoinResponse rejected = new JoinResponse.Rejected(reason, "no");
+            assertThat(JoinCodec.decodeResponse(JoinCodec.encode(rejected))).isEqualTo(rejected);
         }
     }
 
     @Test
-    void theLayoutStaysAsItIs() {
-        assertThat(HexFormat.of().formatHex(JoinCodec.encode(PLAIN)))
+    void encodingMatchesGoldenBytes() {
+        assertThat(HexFormat.of().formatHex(JoinCodec.encode(MINIMAL_REQUEST)))
                 .isEqualTo(
                         "01"
                                 + "026e34"
@@ -87,64 +87,64 @@ class JoinCodecTest {
                         HexFormat.of()
                                 .formatHex(
                                         JoinCodec.encode(
-                                                new JoinResponse.Refused(Reason.ID_IN_USE, "no"))))
+                                                new JoinResponse.Rejected(Reason.ID_IN_USE, "no"))))
                 .isEqualTo("01" + "02" + "04" + "026e6f");
         assertThat(HexFormat.of().formatHex(JoinCodec.encode(JOINED)))
                 .startsWith("01" + "01" + "10" + "30313233343536373839616263646566" + "01" + "0d");
     }
 
     @Test
-    void aReasonOfALaterVersionIsSomeReason() throws MalformedException {
-        assertThat(JoinCodec.decodeAnswer(HexFormat.of().parseHex("0102ff026e6f")))
-                .isEqualTo(new JoinResponse.Refused(Reason.OTHER, "no"));
+    void unknownReasonDecodesAsOther() throws MalformedException {
+        assertThat(JoinCodec.decodeResponse(HexFormat.of().parseHex("0102ff026e6f")))
+                .isEqualTo(new JoinResponse.Rejected(Reason.OTHER, "no"));
     }
 
     @Test
-    void aRejectionIsCutAtItsLimit() throws MalformedException {
+    void rejectionDetailIsTruncatedAtLimit() throws MalformedException {
         String longest = "x".repeat(JoinCodec.MAX_DETAIL_LENGTH);
-        JoinResponse rejected = new JoinResponse.Refused(Reason.OTHER, longest);
-        assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(rejected))).isEqualTo(rejected);
+        JoinResponse rejected = new JoinResponse.Rejected(Reason.OTHER, longest);
+        assertThat(JoinCodec.decodeResponse(JoinCodec.encode(rejected))).isEqualTo(rejected);
         assertThat(
-                        JoinCodec.decodeAnswer(
+                        JoinCodec.decodeResponse(
                                 JoinCodec.encode(
-                                        new JoinResponse.Refused(Reason.OTHER, longest + "y"))))
+                                        new JoinResponse.Rejected(Reason.OTHER, longest + "y"))))
                 .isEqualTo(rejected);
     }
 
     @Test
-    void whatIsNoRequestIsRejected() throws MalformedException {
-        byte[] whole = JoinCodec.encode(PLAIN);
-        byte[] ofFirstVersion = Arrays.copyOf(whole, whole.length - 1);
-        assertThat(JoinCodec.decodeRequest(ofFirstVersion).newestState()).isEqualTo(1);
-        for (int length = 0; length < ofFirstVersion.length; length++) {
-            byte[] cut = Arrays.copyOf(whole, length);
+    void malformedRequestIsRejected() throws MalformedException {
+        byte[] encoded = JoinCodec.encode(MINIMAL_REQUEST);
+        byte[] firstReleaseBytes = Arrays.copyOf(encoded, encoded.length - 1);
+        assertThat(JoinCodec.decodeRequest(firstReleaseBytes).newestMetadataFormat()).isEqualTo(1);
+        for (int length = 0; length < firstReleaseBytes.length; length++) {
+            byte[] truncated = Arrays.copyOf(encoded, length);
             assertThatExceptionOfType(MalformedException.class)
-                    .isThrownBy(() -> JoinCodec.decodeRequest(cut));
+                    .isThrownBy(() -> JoinCodec.decodeRequest(truncated));
         }
-        byte[] newer = whole.clone();
-        newer[0] = 2;
-        assertMalformed(newer, "format 2; this version supports 1");
-        byte[] shouting = whole.clone();
-        shouting[2] = 'N';
-        assertMalformed(shouting, "N4");
-        byte[] heavy = whole.clone();
-        heavy[6] = (byte) 0xFF;
+        byte[] newerFormat = encoded.clone();
+        newerFormat[0] = 2;
+        assertMalformed(newerFormat, "format 2; this version supports 1");
+        byte[] upperCaseId = encoded.clone();
+        upperCaseId[2] = 'N';
+        assertMalformed(upperCaseId, "N4");
+        byte[] invalidWeight = encoded.clone();
+        invalidWeight[6] = (byte) 0xFF;
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> JoinCodec.decodeRequest(heavy));
+                .isThrownBy(() -> JoinCodec.decodeRequest(invalidWeight));
     }
 
     @Test
-    void whatIsNoAnswerIsRejected() {
-        byte[] whole = JoinCodec.encode(JOINED);
-        for (int length = 0; length < whole.length; length++) {
-            byte[] cut = Arrays.copyOf(whole, length);
+    void malformedResponseIsRejected() {
+        byte[] encoded = JoinCodec.encode(JOINED);
+        for (int length = 0; length < encoded.length; length++) {
+            byte[] truncated = Arrays.copyOf(encoded, length);
             assertThatExceptionOfType(MalformedException.class)
-                    .isThrownBy(() -> JoinCodec.decodeAnswer(cut));
+                    .isThrownBy(() -> JoinCodec.decodeResponse(truncated));
         }
-        byte[] unknown = whole.clone();
-        unknown[1] = 9;
+        byte[] unknownKind = encoded.clone();
+        unknownKind[1] = 9;
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> JoinCodec.decodeAnswer(unknown))
+                .isThrownBy(() -> JoinCodec.decodeResponse(unknownKind))
                 .withMessageContaining("answer 9");
     }
 }

@@ -8,7 +8,7 @@ import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.membership.JoinResponse.Reason;
-import coterie.replication.membership.JoinResponse.Refused;
+import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
@@ -44,11 +44,15 @@ class JoinHandlerTest {
 
     private final Set<NodeId> unreachable = new TreeSet<>();
     private final List<Command> proposed = new ArrayList<>();
-    private ClusterMetadata agreed = initial();
-    private @Nullable ProposalResult decision;
-    private boolean isUndone;
-    private final JoinHandler admission =
-            new JoinHandler(CLUSTER, new View(), new Log(), listener -> listener.accept(present()));
+    private ClusterMetadata metadata = initial();
+    private @Nullable ProposalResult forcedResult;
+    private boolean isJoinCancelled;
+    private final JoinHandler handler =
+            new JoinHandler(
+                    CLUSTER,
+                    new FakeClusterView(),
+                    new FakeMetadataLog(),
+                    listener -> listener.accept(snapshot()));
 
     private static ClusterMetadata initial() {
         Map<NodeId, MemberAddress> addresses = new TreeMap<>();
@@ -65,26 +69,26 @@ class JoinHandlerTest {
         return new MemberAddress(new HostPort("h", port), new HostPort("h", 100 + port));
     }
 
-    private Snapshot present() {
-        Bytes state = Bytes.copyOf(MetadataCodec.encode(isUndone ? initial() : agreed));
+    private Snapshot snapshot() {
+        Bytes state = Bytes.copyOf(MetadataCodec.encode(isJoinCancelled ? initial() : metadata));
         return new Snapshot(
                 Generation.FIRST, new LogSlot(3), Voters.initial(List.of(N1)), List.of(), state);
     }
 
-    private final class View implements ClusterView {
+    private final class FakeClusterView implements ClusterView {
         @Override
         public NodeId self() {
             return N1;
         }
 
         @Override
-        public ClusterMetadata agreed() {
-            return agreed;
+        public ClusterMetadata metadata() {
+            return metadata;
         }
 
         @Override
         public Topology topology() {
-            return agreed.membership().topology();
+            return metadata.membership().topology();
         }
 
         @Override
@@ -93,25 +97,25 @@ class JoinHandlerTest {
         }
 
         @Override
-        public Epoch highestEpochHeard() {
-            return agreed.membership().epoch();
+        public Epoch highestKnownEpoch() {
+            return metadata.membership().epoch();
         }
     }
 
     /** Agrees at once, or does what the test says instead. */
-    private final class Log implements ClusterChanges {
+    private final class FakeMetadataLog implements ClusterChanges {
         @Override
         public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
             proposed.add(command);
-            if (decision != null) {
-                listener.accept(decision);
+            if (forcedResult != null) {
+                listener.accept(forcedResult);
             } else {
-                CommandResult applied = agreed.apply(command);
-                agreed = applied.state();
+                CommandResult applied = metadata.apply(command);
+                metadata = applied.state();
                 listener.accept(
-                        applied.rejected() == null
-                                ? new ProposalResult.Agreed(agreed)
-                                : new ProposalResult.Rejected(applied.rejected()));
+                        applied.rejection() == null
+                                ? new ProposalResult.Committed(metadata)
+                                : new ProposalResult.Rejected(applied.rejection()));
             }
         }
 
@@ -127,83 +131,84 @@ class JoinHandlerTest {
     }
 
     private static JoinRequest replacing(NodeId replaced) {
-        JoinRequest plain = request(N4, 4, 1);
-        return new JoinRequest(plain.member(), plain.address(), replaced, null, plain.formats());
+        JoinRequest baseRequest = request(N4, 4, 1);
+        return new JoinRequest(
+                baseRequest.member(), baseRequest.address(), replaced, null, baseRequest.formats());
     }
 
-    private JoinResponse ask(JoinRequest request) {
-        List<JoinResponse> answers = new ArrayList<>();
-        admission.asked(JoinCodec.encode(request), answers::add);
-        assertThat(answers).hasSize(1);
-        return answers.getFirst();
+    private JoinResponse send(JoinRequest request) {
+        List<JoinResponse> responses = new ArrayList<>();
+        handler.handle(JoinCodec.encode(request), responses::add);
+        assertThat(responses).hasSize(1);
+        return responses.getFirst();
     }
 
-    private void assertRejected(JoinRequest request, Reason reason, String... words) {
-        ClusterMetadata before = agreed;
-        assertThat(ask(request))
+    private void assertRejected(JoinRequest request, Reason reason, String... expectedDetails) {
+        ClusterMetadata before = metadata;
+        assertThat(send(request))
                 .isInstanceOfSatisfying(
-                        Refused.class,
+                        Rejected.class,
                         rejection -> {
                             assertThat(rejection.reason()).isEqualTo(reason);
-                            assertThat(rejection.detail()).contains(words);
+                            assertThat(rejection.detail()).contains(expectedDetails);
                         });
-        assertThat(agreed).isEqualTo(before);
+        assertThat(metadata).isEqualTo(before);
     }
 
     private @Nullable MemberState state(NodeId id) {
-        return agreed.membership().states().get(id);
+        return metadata.membership().states().get(id);
     }
 
     @Test
-    void aNodeBecomesAMemberAndIsToldAllThatIsAgreedOn() {
-        assertThat(ask(request(N4, 4, 1))).isEqualTo(new JoinResponse.Joined(CLUSTER, present()));
+    void joiningNodeBecomesMemberAndReceivesSnapshot() {
+        assertThat(send(request(N4, 4, 1))).isEqualTo(new JoinResponse.Joined(CLUSTER, snapshot()));
         assertThat(state(N4)).isEqualTo(MemberState.JOINING);
-        assertThat(agreed.addresses()).containsEntry(N4, address(4));
+        assertThat(metadata.addresses()).containsEntry(N4, address(4));
     }
 
     @Test
-    void aStandbyBecomesOneAtOnce() {
-        assertThat(ask(request(N4, 4, 0))).isInstanceOf(JoinResponse.Joined.class);
+    void nodeWithZeroWeightBecomesStandbyImmediately() {
+        assertThat(send(request(N4, 4, 0))).isInstanceOf(JoinResponse.Joined.class);
         assertThat(state(N4)).isEqualTo(MemberState.STANDBY);
     }
 
     @Test
-    void whoAsksAgainIsToldAgainAndNothingChanges() {
-        ask(request(N4, 4, 1));
-        assertThat(ask(request(N4, 4, 1))).isInstanceOf(JoinResponse.Joined.class);
+    void repeatedJoinSucceedsWithoutSecondProposal() {
+        send(request(N4, 4, 1));
+        assertThat(send(request(N4, 4, 1))).isInstanceOf(JoinResponse.Joined.class);
         assertThat(proposed).hasSize(1);
     }
 
     @Test
-    void whoIsReplacedIsGivenUpOnlyIfItCannotBeReached() {
-        ask(replacing(N2));
+    void replacedMemberIsTreatedAsDeadOnlyIfUnreachable() {
+        send(replacing(N2));
         assertThat(state(N2)).isEqualTo(MemberState.LEAVING);
-        agreed = initial();
+        metadata = initial();
         unreachable.add(N2);
-        ask(replacing(N2));
+        send(replacing(N2));
         assertThat(state(N2)).isEqualTo(MemberState.REMOVED);
         assertRejected(request(N2, 2, 1), Reason.ID_USED_BEFORE, "n2");
     }
 
     @Test
-    void whoCannotBeAMemberIsToldWhy() {
+    void invalidJoinIsRejectedWithReason() {
         assertRejected(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is already a member, at h:2");
         assertRejected(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 already has the address h:3");
-        JoinRequest plain = request(N4, 4, 1);
+        JoinRequest baseRequest = request(N4, 4, 1);
         assertRejected(
                 new JoinRequest(
-                        plain.member(),
-                        plain.address(),
+                        baseRequest.member(),
+                        baseRequest.address(),
                         null,
                         new ClusterId("00000000000000ff"),
-                        plain.formats()),
+                        baseRequest.formats()),
                 Reason.OTHER_CLUSTER,
                 "n4 belongs to the cluster 00000000000000ff",
                 "n1 belongs to the cluster " + CLUSTER);
         assertRejected(
                 new JoinRequest(
-                        plain.member(),
-                        plain.address(),
+                        baseRequest.member(),
+                        baseRequest.address(),
                         null,
                         null,
                         new JoinRequest.Formats(9, 1, 1)),
@@ -212,47 +217,56 @@ class JoinHandlerTest {
                 "n1 reads metadata format 1");
         assertThat(proposed).isEmpty();
         assertRejected(replacing(new NodeId("n9")), Reason.REJECTED, "n9 is not a member");
-        List<JoinResponse> answers = new ArrayList<>();
-        admission.asked(new byte[] {1, 0}, answers::add);
-        assertThat(answers).hasSize(1).first().isInstanceOf(Refused.class);
+        List<JoinResponse> responses = new ArrayList<>();
+        handler.handle(new byte[] {1, 0}, responses::add);
+        assertThat(responses).hasSize(1).first().isInstanceOf(Rejected.class);
     }
 
     @Test
-    void aProgramOfTheFirstVersionJoinsAsLongAsItCanReadWhatIsAgreedOn() {
-        JoinRequest plain = request(N4, 4, 1);
-        JoinRequest old =
-                new JoinRequest(plain.member(), plain.address(), null, null, plain.formats(), 1);
-        agreed = agreed.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state();
-        assertRejected(old, Reason.OTHER_FORMAT, "n4 supports cluster metadata up to format 1");
+    void firstReleaseNodeJoinsOnlyIfItCanReadMetadataFormat() {
+        JoinRequest baseRequest = request(N4, 4, 1);
+        JoinRequest oldVersionRequest =
+                new JoinRequest(
+                        baseRequest.member(),
+                        baseRequest.address(),
+                        null,
+                        null,
+                        baseRequest.formats(),
+                        1);
+        metadata = metadata.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state();
+        assertRejected(
+                oldVersionRequest,
+                Reason.OTHER_FORMAT,
+                "n4 supports cluster metadata up to format 1");
 
-        agreed = initial().apply(new Command.SetDisk(new NodeId("n1"), 1)).state();
-        assertRejected(old, Reason.OTHER_FORMAT, "the cluster uses format 3");
+        metadata = initial().apply(new Command.SetDisk(new NodeId("n1"), 1)).state();
+        assertRejected(oldVersionRequest, Reason.OTHER_FORMAT, "the cluster uses format 3");
 
-        agreed = initial();
+        metadata = initial();
 
-        assertThat(ask(old)).isInstanceOf(JoinResponse.Joined.class);
+        assertThat(send(oldVersionRequest)).isInstanceOf(JoinResponse.Joined.class);
     }
 
     @Test
-    void oneChangeIsInProgressAtATimeAndItIsSaidWhich() {
-        ask(request(N4, 4, 1));
-        JoinRequest next = request(new NodeId("n5"), 5, 1);
-        assertRejected(next, Reason.CHANGE_UNDER_WAY, "n4");
-        assertThat(Reason.CHANGE_UNDER_WAY.mayPass()).isTrue();
-        agreed = agreed.apply(new Command.Cancel()).state();
+    void joinDuringRingChangeIsRejectedAndNamesThatChange() {
+        send(request(N4, 4, 1));
+        JoinRequest secondRequest = request(new NodeId("n5"), 5, 1);
+        assertRejected(secondRequest, Reason.CHANGE_IN_PROGRESS, "n4");
+        assertThat(Reason.CHANGE_IN_PROGRESS.isRetryable()).isTrue();
+        metadata = metadata.apply(new Command.Cancel()).state();
         assertRejected(request(N4, 4, 1), Reason.ID_USED_BEFORE, "n4 was a member before");
-        assertThat(ask(next)).isInstanceOf(JoinResponse.Joined.class);
+        assertThat(send(secondRequest)).isInstanceOf(JoinResponse.Joined.class);
     }
 
     @Test
-    void whoLosesARaceIsToldWhatStandsInItsWayNow() {
-        decision = rejected();
-        agreed =
-                agreed.apply(
+    void joinThatLosesRaceIsEvaluatedAgainstCurrentMetadata() {
+        forcedResult = rejected();
+        metadata =
+                metadata.apply(
                                 new Command.Begin(
                                         new RingChange.Join(new Member(N4, "a", 0)), address(4)))
                         .state();
-        assertThat(ask(request(N4, 4, 0))).isInstanceOf(JoinResponse.Joined.class);
+        assertThat(send(request(N4, 4, 0))).isInstanceOf(JoinResponse.Joined.class);
         assertRejected(request(new NodeId("n5"), 5, 1), Reason.REJECTED, "why not");
     }
 
@@ -262,34 +276,34 @@ class JoinHandlerTest {
     }
 
     @Test
-    void withoutAMajorityItMayBeAskedAgain() {
-        decision = new ProposalResult.Unknown();
-        assertRejected(request(N4, 4, 1), Reason.NOT_AGREED, "n1", "n2");
-        decision = new ProposalResult.NotAgreed("nobody leads");
-        assertRejected(request(N4, 4, 1), Reason.NOT_AGREED, "nobody leads");
-        assertThat(Reason.NOT_AGREED.mayPass()).isTrue();
+    void joinWithoutVoterMajorityFailsAsRetryable() {
+        forcedResult = new ProposalResult.Unknown();
+        assertRejected(request(N4, 4, 1), Reason.NOT_COMMITTED, "n1", "n2");
+        forcedResult = new ProposalResult.NotCommitted("nobody leads");
+        assertRejected(request(N4, 4, 1), Reason.NOT_COMMITTED, "nobody leads");
+        assertThat(Reason.NOT_COMMITTED.isRetryable()).isTrue();
     }
 
     @Test
-    void aMemberThatWasUndoneMeanwhileIsNone() {
-        isUndone = true;
-        assertThat(ask(request(N4, 4, 1)))
+    void joinCancelledBeforeResponseIsRejected() {
+        isJoinCancelled = true;
+        assertThat(send(request(N4, 4, 1)))
                 .isInstanceOfSatisfying(
-                        Refused.class,
+                        Rejected.class,
                         rejection ->
                                 assertThat(rejection.reason()).isEqualTo(Reason.ID_USED_BEFORE));
     }
 
     @Test
-    void oneThatIsNoMemberItselfLetsNobodyIn() {
-        agreed =
-                agreed.apply(
+    void formerMemberRejectsJoinRequests() {
+        metadata =
+                metadata.apply(
                                 new Command.Begin(
                                         new RingChange.Join(new Member(N4, "a", 0)), address(4)))
                         .state();
-        agreed = agreed.apply(new Command.Begin(new RingChange.Remove(N1, true), null)).state();
-        while (agreed.membership().undertaking() != null) {
-            agreed = agreed.apply(new Command.Advance(agreed.membership().epoch())).state();
+        metadata = metadata.apply(new Command.Begin(new RingChange.Remove(N1, true), null)).state();
+        while (metadata.membership().pendingChange() != null) {
+            metadata = metadata.apply(new Command.Advance(metadata.membership().epoch())).state();
         }
         assertRejected(request(new NodeId("n5"), 5, 1), Reason.OTHER, "n1 is no longer a member");
     }

@@ -24,134 +24,139 @@ class LeaseGrantorTest {
     private static final NodeId N1 = new NodeId("n1");
     private static final NodeId N2 = new NodeId("n2");
     private static final NodeId N3 = new NodeId("n3");
-    private static final NodeId STRANGER = new NodeId("n9");
-    private static final Membership SETTLED =
+    private static final NodeId NON_MEMBER = new NodeId("n9");
+    private static final Membership STABLE =
             Membership.initial(Ring.initial(List.of(Member.of(N1), Member.of(N2)), 8));
-    private static final Membership BEGUN = begun();
+    private static final Membership JOINING = beginJoin();
 
-    private final LeaseGrantor giver = new LeaseGrantor(TERM, 0, new PendingReplicaCounts());
+    private final LeaseGrantor grantor = new LeaseGrantor(TERM, 0, new PendingReplicaCounts());
 
-    private static Membership begun() {
+    private static Membership beginJoin() {
         RingChange change = new RingChange.Join(Member.of(N3));
-        return ((RingChangeResult.Accepted) SETTLED.propose(change, 3)).next();
+        return ((RingChangeResult.Accepted) STABLE.propose(change, 3)).newMembership();
     }
 
-    private static LogNotification.LeadershipConfirmed leads(long term, long sinceNanos) {
+    private static LogNotification.LeadershipConfirmed leadershipConfirmed(
+            long term, long sinceNanos) {
         return new LogNotification.LeadershipConfirmed(term, new LogSlot(5), sinceNanos);
     }
 
-    private void hear(NodeId member, long number, Epoch epoch, long nowNanos) {
-        giver.heard(member, new RingReport(number, TransferStatus.idle(epoch)), nowNanos);
+    private void report(NodeId member, long number, Epoch epoch, long nowNanos) {
+        grantor.onReport(member, new RingReport(number, TransferStatus.idle(epoch)), nowNanos);
     }
 
-    private List<LeaseGrantor.Answer> confirm(Membership membership, long sinceNanos) {
-        return giver.confirmed(leads(1, sinceNanos), membership, 0, sinceNanos + 1);
+    private List<LeaseGrantor.OutgoingGrant> confirm(Membership membership, long sinceNanos) {
+        return grantor.onLeadershipConfirmed(
+                leadershipConfirmed(1, sinceNanos), membership, 0, sinceNanos + 1);
     }
 
     @Test
-    void givesOnlyWhatItIsConfirmedToLeadSince() {
-        hear(N1, 71, SETTLED.epoch(), 5 * SECOND);
-        assertThat(confirm(SETTLED, 5 * SECOND - 1)).isEmpty();
-        assertThat(confirm(SETTLED, 5 * SECOND))
+    void grantsLeaseOnlyIfLeadershipIsConfirmedAfterReport() {
+        report(N1, 71, STABLE.epoch(), 5 * SECOND);
+        assertThat(confirm(STABLE, 5 * SECOND - 1)).isEmpty();
+        assertThat(confirm(STABLE, 5 * SECOND))
                 .singleElement()
-                .satisfies(answer -> {
-                    assertThat(answer.to()).isEqualTo(N1);
-                    assertThat(answer.grant().number()).isEqualTo(71);
-                    assertThat(answer.grant().given()).isTrue();
+                .satisfies(reply -> {
+                    assertThat(reply.to()).isEqualTo(N1);
+                    assertThat(reply.grant().reportNumber()).isEqualTo(71);
+                    assertThat(reply.grant().isGranted()).isTrue();
                 });
-        assertThat(confirm(SETTLED, 6 * SECOND)).isEmpty();
+        assertThat(confirm(STABLE, 6 * SECOND)).isEmpty();
     }
 
     @Test
-    void givesNothingToWhoIsBehindAndNothingAtAllToStrangers() {
-        hear(N2, 71, SETTLED.epoch(), SECOND);
-        hear(STRANGER, 72, BEGUN.epoch(), SECOND);
-        assertThat(confirm(BEGUN, SECOND))
+    void deniesLeaseToMemberAtOldEpochAndIgnoresNonMembers() {
+        report(N2, 71, STABLE.epoch(), SECOND);
+        report(NON_MEMBER, 72, JOINING.epoch(), SECOND);
+        assertThat(confirm(JOINING, SECOND))
                 .singleElement()
-                .satisfies(answer -> {
-                    assertThat(answer.to()).isEqualTo(N2);
-                    assertThat(answer.grant().given()).isFalse();
-                    assertThat(answer.grant().epoch()).isEqualTo(BEGUN.epoch());
+                .satisfies(reply -> {
+                    assertThat(reply.to()).isEqualTo(N2);
+                    assertThat(reply.grant().isGranted()).isFalse();
+                    assertThat(reply.grant().epoch()).isEqualTo(JOINING.epoch());
                 });
     }
 
     @Test
-    void answersTheRequestThatWaitsAndTheNewestOfThoseThatCameMeanwhile() {
-        hear(N1, 71, SETTLED.epoch(), SECOND);
-        hear(N1, 72, SETTLED.epoch(), 2 * SECOND);
-        hear(N1, 73, SETTLED.epoch(), 3 * SECOND);
-        assertThat(confirm(SETTLED, 3 * SECOND))
-                .extracting(answer -> answer.grant().number())
+    void repliesToOldestAndNewestPendingReportOfMember() {
+        report(N1, 71, STABLE.epoch(), SECOND);
+        report(N1, 72, STABLE.epoch(), 2 * SECOND);
+        report(N1, 73, STABLE.epoch(), 3 * SECOND);
+        assertThat(confirm(STABLE, 3 * SECOND))
+                .extracting(reply -> reply.grant().reportNumber())
                 .containsExactly(71L);
-        assertThat(confirm(SETTLED, 3 * SECOND))
-                .extracting(answer -> answer.grant().number())
+        assertThat(confirm(STABLE, 3 * SECOND))
+                .extracting(reply -> reply.grant().reportNumber())
                 .containsExactly(73L);
     }
 
     @Test
-    void nobodyIsTakenToHaveComeBeforeAWholeTermOfLeading() {
-        confirm(SETTLED, 0);
-        long early = 10 * SECOND;
-        hear(N1, 71, SETTLED.epoch(), early);
-        hear(N2, 72, SETTLED.epoch(), early);
-        confirm(SETTLED, early);
-        assertThat(giver.mayPass(SETTLED, early, 0)).isFalse();
-        assertThat(giver.mayPass(SETTLED, 11 * SECOND, 0)).isTrue();
+    void cannotAdvanceBeforeLeadingForFullLeaseTerm() {
+        confirm(STABLE, 0);
+        long earlyNanos = 10 * SECOND;
+        report(N1, 71, STABLE.epoch(), earlyNanos);
+        report(N2, 72, STABLE.epoch(), earlyNanos);
+        confirm(STABLE, earlyNanos);
+        assertThat(grantor.canAdvanceRing(STABLE, earlyNanos, 0)).isFalse();
+        assertThat(grantor.canAdvanceRing(STABLE, 11 * SECOND, 0)).isTrue();
     }
 
     /**
      * What a leader does not know of before the confirmed time others may have known differently.
      */
     @Test
-    void nothingIsConcludedOfAnEpochOfWhichItHeardAfterItLedForSure() {
-        confirm(SETTLED, 0);
-        assertThat(giver.mayPass(SETTLED, 30 * SECOND, 30 * SECOND + 1)).isFalse();
-        assertThat(giver.mayPass(SETTLED, 30 * SECOND, 30 * SECOND)).isTrue();
+    void cannotAdvanceFromEpochAdoptedAfterLastConfirmation() {
+        confirm(STABLE, 0);
+        assertThat(grantor.canAdvanceRing(STABLE, 30 * SECOND, 30 * SECOND + 1)).isFalse();
+        assertThat(grantor.canAdvanceRing(STABLE, 30 * SECOND, 30 * SECOND)).isTrue();
     }
 
     @Test
-    void anotherTimeOfLeadingBeginsWithoutKnowledge() {
-        confirm(SETTLED, 0);
-        hear(N1, 71, SETTLED.epoch(), 20 * SECOND);
-        confirm(SETTLED, 20 * SECOND);
-        assertThat(giver.transfers()).containsOnlyKeys(N1);
-        assertThat(giver.mayPass(SETTLED, 20 * SECOND, 0)).isTrue();
-        giver.confirmed(leads(2, 40 * SECOND), SETTLED, 0, 40 * SECOND);
-        assertThat(giver.transfers()).isEmpty();
-        assertThat(giver.mayPass(SETTLED, 40 * SECOND, 0)).isFalse();
+    void newLeadershipTermDiscardsEarlierReports() {
+        confirm(STABLE, 0);
+        report(N1, 71, STABLE.epoch(), 20 * SECOND);
+        confirm(STABLE, 20 * SECOND);
+        assertThat(grantor.transfers()).containsOnlyKeys(N1);
+        assertThat(grantor.canAdvanceRing(STABLE, 20 * SECOND, 0)).isTrue();
+        grantor.onLeadershipConfirmed(leadershipConfirmed(2, 40 * SECOND), STABLE, 0, 40 * SECOND);
+        assertThat(grantor.transfers()).isEmpty();
+        assertThat(grantor.canAdvanceRing(STABLE, 40 * SECOND, 0)).isFalse();
     }
 
-    private int fetchesLeft(NodeId told, int left, long nowNanos) {
-        TransferStatus status = new TransferStatus(BEGUN.epoch(), left, 0, 0, 0, 0, List.of());
-        giver.heard(told, new RingReport(nowNanos, status), nowNanos);
-        return confirm(BEGUN, nowNanos).getFirst().grant().transfers().fetchesLeft();
-    }
-
-    @Test
-    void whoHasToldNothingYetCountsAsHavingMadeNothing() {
-        SortedMap<NodeId, Integer> toMake = new PendingReplicaCounts().at(BEGUN);
-        assertThat(toMake).containsKey(N3);
-        int all = toMake.values().stream().mapToInt(Integer::intValue).sum();
-        int others = all - toMake.getOrDefault(N1, 0);
-        assertThat(fetchesLeft(N1, 0, SECOND)).isEqualTo(others).isPositive();
-        assertThat(fetchesLeft(N3, 5, 2 * SECOND))
-                .isEqualTo(others - toMake.getOrDefault(N3, 0) + 5);
-        assertThat(fetchesLeft(N2, 0, 3 * SECOND)).isEqualTo(5);
-        assertThat(fetchesLeft(N3, 0, 4 * SECOND)).isZero();
-        assertThat(new PendingReplicaCounts().at(BEGUN.advanced())).isEmpty();
+    private int reportAndGetTotalFetchesLeft(NodeId member, int remainingFetches, long nowNanos) {
+        TransferStatus status =
+                new TransferStatus(JOINING.epoch(), remainingFetches, 0, 0, 0, 0, List.of());
+        grantor.onReport(member, new RingReport(nowNanos, status), nowNanos);
+        return confirm(JOINING, nowNanos).getFirst().grant().transfers().fetchesLeft();
     }
 
     @Test
-    void tellsThatAllHaveComeWhenTheyHave() {
-        confirm(SETTLED, 0);
-        hear(N1, 71, BEGUN.epoch(), 20 * SECOND);
-        hear(N2, 72, SETTLED.epoch(), 20 * SECOND);
-        assertThat(confirm(SETTLED, 20 * SECOND)).hasSize(2);
-        hear(N1, 73, BEGUN.epoch(), 21 * SECOND);
-        assertThat(confirm(BEGUN, 21 * SECOND).getFirst().grant().allHaveCome())
-                .isNotEqualTo(BEGUN.epoch());
-        hear(N2, 74, BEGUN.epoch(), 22 * SECOND);
-        assertThat(confirm(BEGUN, 22 * SECOND).getFirst().grant().allHaveCome())
-                .isEqualTo(BEGUN.epoch());
+    void memberWithoutReportCountsAsHavingFetchedNothing() {
+        SortedMap<NodeId, Integer> pendingReplicas = new PendingReplicaCounts().countsFor(JOINING);
+        assertThat(pendingReplicas).containsKey(N3);
+        int totalFetches = pendingReplicas.values().stream().mapToInt(Integer::intValue).sum();
+        int fetchesOfOthers = totalFetches - pendingReplicas.getOrDefault(N1, 0);
+        assertThat(reportAndGetTotalFetchesLeft(N1, 0, SECOND))
+                .isEqualTo(fetchesOfOthers)
+                .isPositive();
+        assertThat(reportAndGetTotalFetchesLeft(N3, 5, 2 * SECOND))
+                .isEqualTo(fetchesOfOthers - pendingReplicas.getOrDefault(N3, 0) + 5);
+        assertThat(reportAndGetTotalFetchesLeft(N2, 0, 3 * SECOND)).isEqualTo(5);
+        assertThat(reportAndGetTotalFetchesLeft(N3, 0, 4 * SECOND)).isZero();
+        assertThat(new PendingReplicaCounts().countsFor(JOINING.advance())).isEmpty();
+    }
+
+    @Test
+    void grantAnnouncesEpochOnceAllMembersHaveReachedIt() {
+        confirm(STABLE, 0);
+        report(N1, 71, JOINING.epoch(), 20 * SECOND);
+        report(N2, 72, STABLE.epoch(), 20 * SECOND);
+        assertThat(confirm(STABLE, 20 * SECOND)).hasSize(2);
+        report(N1, 73, JOINING.epoch(), 21 * SECOND);
+        assertThat(confirm(JOINING, 21 * SECOND).getFirst().grant().epochReachedByAll())
+                .isNotEqualTo(JOINING.epoch());
+        report(N2, 74, JOINING.epoch(), 22 * SECOND);
+        assertThat(confirm(JOINING, 22 * SECOND).getFirst().grant().epochReachedByAll())
+                .isEqualTo(JOINING.epoch());
     }
 }

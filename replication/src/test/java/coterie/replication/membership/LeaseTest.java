@@ -13,23 +13,23 @@ class LeaseTest {
 
     private static final long SECOND = 1_000_000_000L;
     private static final LeaseTerm TERM = new LeaseTerm(10 * SECOND);
-    private static final NodeId ONE = new NodeId("n1");
-    private static final NodeId OTHER = new NodeId("n2");
-    private static final Epoch OLD = new Epoch(4);
-    private static final Epoch NEW = new Epoch(5);
+    private static final NodeId N1 = new NodeId("n1");
+    private static final NodeId N2 = new NodeId("n2");
+    private static final Epoch OLD_EPOCH = new Epoch(4);
+    private static final Epoch NEW_EPOCH = new Epoch(5);
 
     /** Clocks that differ in origin and rate, and delays of what is said. */
-    private record World(
+    private record ClockScenario(
             long memberOrigin,
             double memberRate,
             long leaderOrigin,
             double leaderRate,
-            long askedAt,
-            long toLeader,
-            long toMember) {
+            long requestedAt,
+            long delayToLeader,
+            long delayToMember) {
 
-        static World from(SplittableGenerator random) {
-            return new World(
+        static ClockScenario from(SplittableGenerator random) {
+            return new ClockScenario(
                     random.nextLong(),
                     random.nextDouble(0.99, 1.01),
                     random.nextLong(),
@@ -49,70 +49,79 @@ class LeaseTest {
     }
 
     @Test
-    void isOverForItsHolderBeforeItIsSurelyOverForTheGiverHoweverTheClocksDrift() {
+    void leaseExpiresForHolderBeforeLeaderDespiteClockDrift() {
         Property.forAll(
                 20_000,
-                World::from,
-                world -> {
-                    Lease lease = new Lease(TERM, world.memberClock(0));
-                    LeaseTable book = new LeaseTable(TERM, world.leaderClock(0));
-                    book.asked(ONE, OLD, world.leaderClock(world.askedAt() + world.toLeader()));
-                    lease.granted(world.memberClock(world.askedAt()));
-                    long heard = world.askedAt() + world.toLeader();
-                    for (long time = heard; time < heard + 25 * SECOND; time += SECOND / 7) {
-                        boolean mayPass = book.mayPass(List.of(ONE), NEW, world.leaderClock(time));
-                        assertThat(mayPass && lease.isValid(world.memberClock(time))).isFalse();
+                ClockScenario::from,
+                scenario -> {
+                    Lease lease = new Lease(TERM, scenario.memberClock(0));
+                    LeaseTable table = new LeaseTable(TERM, scenario.leaderClock(0));
+                    table.recordRequest(
+                            N1,
+                            OLD_EPOCH,
+                            scenario.leaderClock(
+                                    scenario.requestedAt() + scenario.delayToLeader()));
+                    lease.onGranted(scenario.memberClock(scenario.requestedAt()));
+                    long receivedAt = scenario.requestedAt() + scenario.delayToLeader();
+                    for (long time = receivedAt;
+                            time < receivedAt + 25 * SECOND;
+                            time += SECOND / 7) {
+                        boolean canAdvance =
+                                table.canAdvanceRing(
+                                        List.of(N1), NEW_EPOCH, scenario.leaderClock(time));
+                        assertThat(canAdvance && lease.isValid(scenario.memberClock(time)))
+                                .isFalse();
                     }
                     assertThat(
-                                    book.mayPass(
-                                            List.of(ONE),
-                                            NEW,
-                                            world.leaderClock(heard + 11 * SECOND)))
+                                    table.canAdvanceRing(
+                                            List.of(N1),
+                                            NEW_EPOCH,
+                                            scenario.leaderClock(receivedAt + 11 * SECOND)))
                             .isTrue();
                 });
     }
 
     @Test
-    void lastsFromWhenItWasAskedForAndLateAnswersDoNotShortenIt() {
+    void leaseCountsFromRequestAndIsNotShortenedByLateReply() {
         Lease lease = new Lease(TERM, 0);
         assertThat(lease.isValid(1)).isFalse();
-        lease.granted(5 * SECOND);
+        lease.onGranted(5 * SECOND);
         assertThat(lease.isValid(14 * SECOND)).isTrue();
         assertThat(lease.isValid(15 * SECOND)).isFalse();
-        lease.granted(2 * SECOND);
+        lease.onGranted(2 * SECOND);
         assertThat(lease.isValid(14 * SECOND)).isTrue();
     }
 
     @Test
-    void aStepWaitsForEveryMemberThatMayStillServe() {
-        LeaseTable book = new LeaseTable(TERM, 0);
-        List<NodeId> members = List.of(ONE, OTHER);
-        book.asked(ONE, NEW, 3 * SECOND);
-        assertThat(book.waitingFor(members, NEW, 9 * SECOND)).containsExactly(OTHER);
-        book.asked(OTHER, OLD, 9 * SECOND);
-        assertThat(book.waitingFor(members, NEW, 18 * SECOND)).containsExactly(OTHER);
-        assertThat(book.mayPass(members, NEW, 20 * SECOND)).isTrue();
-        book.asked(OTHER, NEW, 21 * SECOND);
-        assertThat(book.mayPass(members, NEW, 21 * SECOND)).isTrue();
+    void ringChangeWaitsForMembersWithLeaseAtOldEpoch() {
+        LeaseTable table = new LeaseTable(TERM, 0);
+        List<NodeId> members = List.of(N1, N2);
+        table.recordRequest(N1, NEW_EPOCH, 3 * SECOND);
+        assertThat(table.blockingNodes(members, NEW_EPOCH, 9 * SECOND)).containsExactly(N2);
+        table.recordRequest(N2, OLD_EPOCH, 9 * SECOND);
+        assertThat(table.blockingNodes(members, NEW_EPOCH, 18 * SECOND)).containsExactly(N2);
+        assertThat(table.canAdvanceRing(members, NEW_EPOCH, 20 * SECOND)).isTrue();
+        table.recordRequest(N2, NEW_EPOCH, 21 * SECOND);
+        assertThat(table.canAdvanceRing(members, NEW_EPOCH, 21 * SECOND)).isTrue();
     }
 
     @Test
-    void aNewLeaderWaitsForTheLeasesOfTheLastOne() {
-        LeaseTable book = new LeaseTable(TERM, 100 * SECOND);
-        assertThat(book.mayPass(List.of(ONE), NEW, 110 * SECOND)).isFalse();
-        assertThat(book.mayPass(List.of(ONE), NEW, 111 * SECOND)).isTrue();
-        assertThat(book.isPastOver(110 * SECOND)).isFalse();
-        assertThat(book.isPastOver(111 * SECOND)).isTrue();
+    void newLeaderWaitsForLeasesOfPreviousLeader() {
+        LeaseTable table = new LeaseTable(TERM, 100 * SECOND);
+        assertThat(table.canAdvanceRing(List.of(N1), NEW_EPOCH, 110 * SECOND)).isFalse();
+        assertThat(table.canAdvanceRing(List.of(N1), NEW_EPOCH, 111 * SECOND)).isTrue();
+        assertThat(table.haveEarlierLeasesExpired(110 * SECOND)).isFalse();
+        assertThat(table.haveEarlierLeasesExpired(111 * SECOND)).isTrue();
     }
 
     @Test
-    void whoIsNoMemberAnyMoreIsWaitedForWhileItMayHaveItsLease() {
-        LeaseTable book = new LeaseTable(TERM, 0);
-        book.asked(ONE, OLD, 20 * SECOND);
-        book.asked(OTHER, NEW, 20 * SECOND);
-        book.retain(List.of(OTHER), 30 * SECOND);
-        assertThat(book.waitingFor(List.of(OTHER), NEW, 30 * SECOND)).containsExactly(ONE);
-        book.retain(List.of(OTHER), 31 * SECOND);
-        assertThat(book.waitingFor(List.of(ONE, OTHER), NEW, 31 * SECOND)).isEmpty();
+    void formerMemberIsAwaitedUntilItsLeaseExpires() {
+        LeaseTable table = new LeaseTable(TERM, 0);
+        table.recordRequest(N1, OLD_EPOCH, 20 * SECOND);
+        table.recordRequest(N2, NEW_EPOCH, 20 * SECOND);
+        table.removeExpiredNonMembers(List.of(N2), 30 * SECOND);
+        assertThat(table.blockingNodes(List.of(N2), NEW_EPOCH, 30 * SECOND)).containsExactly(N1);
+        table.removeExpiredNonMembers(List.of(N2), 31 * SECOND);
+        assertThat(table.blockingNodes(List.of(N1, N2), NEW_EPOCH, 31 * SECOND)).isEmpty();
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ReportedClockTest {
 
     private static final long STEP_MILLIS = 60_000;
-    private static final long HOUR_MILLIS = ReportedClock.DISTRUST_NANOS / 1_000_000;
+    private static final long HOUR_MILLIS = ReportedClock.STEP_ADOPTION_DELAY_NANOS / 1_000_000;
 
     private long skewMillis;
     private final VirtualTime time = new VirtualTime();
@@ -24,7 +24,7 @@ class ReportedClockTest {
                     return super.wallMillis() + skewMillis;
                 }
             };
-    private final ClusterClock cluster = new ClusterClock(environment);
+    private final ClusterClock clusterClock = new ClusterClock(environment);
 
     private long reportedSkew(ReportedClock clock) {
         clock.update();
@@ -33,24 +33,24 @@ class ReportedClockTest {
     }
 
     @Test
-    void aLargeStepIsFollowedAfterAnHour() {
-        ReportedClock clock = new ReportedClock(environment, cluster);
-        cluster.granted(time.wallMillis(), time.wallMillis());
-        time.pass(2 * HOUR_MILLIS);
+    void largeWallClockJumpIsAdoptedOnlyAfterAnHour() {
+        ReportedClock clock = new ReportedClock(environment, clusterClock);
+        clusterClock.onTimeGranted(time.wallMillis(), time.wallMillis());
+        time.advanceMillis(2 * HOUR_MILLIS);
 
         skewMillis = STEP_MILLIS;
         assertThat(reportedSkew(clock)).isZero();
-        time.pass(HOUR_MILLIS - 1);
+        time.advanceMillis(HOUR_MILLIS - 1);
         assertThat(reportedSkew(clock)).isZero();
-        time.pass(1);
+        time.advanceMillis(1);
         assertThat(reportedSkew(clock)).isEqualTo(STEP_MILLIS);
     }
 
     @Test
-    void aStepToClusterTimeIsFollowedAtOnce() {
+    void wallClockJumpToClusterTimeIsAdoptedImmediately() {
         skewMillis = STEP_MILLIS;
-        ReportedClock clock = new ReportedClock(environment, cluster);
-        cluster.granted(time.wallMillis(), time.wallMillis());
+        ReportedClock clock = new ReportedClock(environment, clusterClock);
+        clusterClock.onTimeGranted(time.wallMillis(), time.wallMillis());
 
         skewMillis = 0;
 

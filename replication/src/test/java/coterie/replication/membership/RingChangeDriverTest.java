@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RingChangeDriverTest {
 
     private static final NodeId N4 = new NodeId("n4");
-    private static final Membership FOUNDED =
+    private static final Membership INITIAL =
             Membership.initial(
                     Ring.initial(
                             IntStream.rangeClosed(1, 4)
@@ -31,15 +31,16 @@ class RingChangeDriverTest {
     private final RingChangeDriver driver = new RingChangeDriver(new PendingReplicaCounts());
 
     private static Membership begin(RingChange change) {
-        return ((RingChangeResult.Accepted) FOUNDED.propose(change, 3)).next();
+        return ((RingChangeResult.Accepted) INITIAL.propose(change, 3)).newMembership();
     }
 
-    private static TransferStatus left(Epoch epoch, int fetches, int handovers, int drops) {
+    private static TransferStatus remainingWork(
+            Epoch epoch, int fetches, int handovers, int drops) {
         return new TransferStatus(epoch, fetches, handovers, drops, 0, 0, List.of());
     }
 
     /** All members but the one at that epoch with nothing left. */
-    private static SortedMap<NodeId, TransferStatus> done(Membership membership) {
+    private static SortedMap<NodeId, TransferStatus> allIdle(Membership membership) {
         SortedMap<NodeId, TransferStatus> transfers = new TreeMap<>();
         membership
                 .states()
@@ -49,66 +50,71 @@ class RingChangeDriverTest {
     }
 
     @Test
-    void proposesNothingWhereNothingChanges() {
-        assertThat(driver.next(FOUNDED, true, done(FOUNDED))).isNull();
+    void proposesNothingWithoutRingChange() {
+        assertThat(driver.nextCommand(INITIAL, true, allIdle(INITIAL))).isNull();
     }
 
     @Test
-    void readsMoveWhenAllHaveComeAndAllIsFetched() {
-        Membership begun = begin(new RingChange.Leave(N4, false));
-        SortedMap<NodeId, TransferStatus> transfers = done(begun);
-        assertThat(driver.next(begun, false, transfers)).isNull();
-        assertThat(driver.next(begun, true, transfers))
-                .isEqualTo(new Command.Advance(begun.epoch()));
-        for (NodeId arriving : Rehearsal.arriving(begun)) {
-            SortedMap<NodeId, TransferStatus> one = done(begun);
-            one.put(arriving, left(begun.epoch(), 1, 0, 0));
-            assertThat(driver.next(begun, true, one)).isNull();
-            one.put(arriving, TransferStatus.idle(FOUNDED.epoch()));
-            assertThat(driver.next(begun, true, one)).isNull();
-            one.remove(arriving);
-            assertThat(driver.next(begun, true, one)).isNull();
+    void readsSwitchOnceAllMembersReachedEpochAndFinishedFetching() {
+        Membership atBeginStep = begin(new RingChange.Leave(N4, false));
+        SortedMap<NodeId, TransferStatus> transfers = allIdle(atBeginStep);
+        assertThat(driver.nextCommand(atBeginStep, false, transfers)).isNull();
+        assertThat(driver.nextCommand(atBeginStep, true, transfers))
+                .isEqualTo(new Command.Advance(atBeginStep.epoch()));
+        for (NodeId newReplica : RingTestCluster.nodesWithNewReplicas(atBeginStep)) {
+            SortedMap<NodeId, TransferStatus> statuses = allIdle(atBeginStep);
+            statuses.put(newReplica, remainingWork(atBeginStep.epoch(), 1, 0, 0));
+            assertThat(driver.nextCommand(atBeginStep, true, statuses)).isNull();
+            statuses.put(newReplica, TransferStatus.idle(INITIAL.epoch()));
+            assertThat(driver.nextCommand(atBeginStep, true, statuses)).isNull();
+            statuses.remove(newReplica);
+            assertThat(driver.nextCommand(atBeginStep, true, statuses)).isNull();
         }
         transfers.remove(N4);
-        assertThat(driver.next(begun, true, transfers)).isNotNull();
+        assertThat(driver.nextCommand(atBeginStep, true, transfers)).isNotNull();
     }
 
     @Test
-    void aLivingMemberGoesWhenItHasHandedOverAndADeadOneAtOnce() {
-        Membership leaves = begin(new RingChange.Leave(N4, false)).advanced();
-        SortedMap<NodeId, TransferStatus> transfers = done(leaves);
-        assertThat(driver.next(leaves, true, transfers)).isNotNull();
-        assertThat(driver.next(leaves, false, transfers)).isNull();
-        transfers.put(N4, left(leaves.epoch(), 0, 1, 0));
-        assertThat(driver.next(leaves, true, transfers)).isNull();
+    void liveMemberLeavesAfterHandoverAndDeadMemberImmediately() {
+        Membership leaving = begin(new RingChange.Leave(N4, false)).advance();
+        SortedMap<NodeId, TransferStatus> transfers = allIdle(leaving);
+        assertThat(driver.nextCommand(leaving, true, transfers)).isNotNull();
+        assertThat(driver.nextCommand(leaving, false, transfers)).isNull();
+        transfers.put(N4, remainingWork(leaving.epoch(), 0, 1, 0));
+        assertThat(driver.nextCommand(leaving, true, transfers)).isNull();
         transfers.remove(N4);
-        assertThat(driver.next(leaves, true, transfers)).isNull();
-        Membership isRemoved = begin(new RingChange.Remove(N4, false)).advanced();
-        assertThat(driver.next(isRemoved, true, new TreeMap<>())).isNotNull();
+        assertThat(driver.nextCommand(leaving, true, transfers)).isNull();
+        Membership removing = begin(new RingChange.Remove(N4, false)).advance();
+        assertThat(driver.nextCommand(removing, true, new TreeMap<>())).isNotNull();
     }
 
     @Test
-    void aCancelledChangeWaitsForNoTransferButForAllToHaveCome() {
-        Membership switched = begin(new RingChange.Leave(N4, false)).advanced();
-        Membership back = ((RingChangeResult.Accepted) switched.cancel()).next();
-        assertThat(driver.next(back, false, new TreeMap<>())).isNull();
-        assertThat(driver.next(back, true, new TreeMap<>()))
-                .isEqualTo(new Command.Advance(back.epoch()));
+    void cancelledChangeWaitsForEpochButNotForTransfers() {
+        Membership switched = begin(new RingChange.Leave(N4, false)).advance();
+        Membership cancelled = ((RingChangeResult.Accepted) switched.cancel()).newMembership();
+        assertThat(driver.nextCommand(cancelled, false, new TreeMap<>())).isNull();
+        assertThat(driver.nextCommand(cancelled, true, new TreeMap<>()))
+                .isEqualTo(new Command.Advance(cancelled.epoch()));
     }
 
     @Test
-    void whoHasDroppedWhatItHadToIsNotedOnce() {
+    void completedDropIsProposedOnce() {
         Membership settled = begin(new RingChange.Join(Member.of(new NodeId("n5"))));
-        settled = settled.advanced().advanced();
-        NodeId drops = settled.dropping().firstKey();
+        settled = settled.advance().advance();
+        NodeId droppingNode = settled.pendingDrops().firstKey();
         SortedMap<NodeId, TransferStatus> transfers = new TreeMap<>();
-        transfers.put(drops, left(settled.epoch(), 0, 0, 1));
-        assertThat(driver.next(settled, false, transfers)).isNull();
-        transfers.put(drops, TransferStatus.idle(new Epoch(settled.epoch().value() - 1)));
-        assertThat(driver.next(settled, false, transfers)).isNull();
-        transfers.put(drops, TransferStatus.idle(settled.epoch()));
-        Command command = driver.next(settled, false, transfers);
-        assertThat(command).isEqualTo(new Command.Dropped(drops, settled.epoch()));
-        assertThat(driver.next(settled.dropped(drops, settled.epoch()), false, transfers)).isNull();
+        transfers.put(droppingNode, remainingWork(settled.epoch(), 0, 0, 1));
+        assertThat(driver.nextCommand(settled, false, transfers)).isNull();
+        transfers.put(droppingNode, TransferStatus.idle(new Epoch(settled.epoch().value() - 1)));
+        assertThat(driver.nextCommand(settled, false, transfers)).isNull();
+        transfers.put(droppingNode, TransferStatus.idle(settled.epoch()));
+        Command command = driver.nextCommand(settled, false, transfers);
+        assertThat(command).isEqualTo(new Command.Dropped(droppingNode, settled.epoch()));
+        assertThat(
+                        driver.nextCommand(
+                                settled.withDropCompleted(droppingNode, settled.epoch()),
+                                false,
+                                transfers))
+                .isNull();
     }
 }

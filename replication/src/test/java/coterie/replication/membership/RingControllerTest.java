@@ -1,6 +1,6 @@
 package coterie.replication.membership;
 
-import static coterie.replication.membership.Rehearsal.SECOND;
+import static coterie.replication.membership.RingTestCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,500 +32,511 @@ class RingControllerTest {
     private static final NodeId N4 = new NodeId("n4");
     private static final NodeId N5 = new NodeId("n5");
 
-    private static Membership membership(Rehearsal rehearsal, NodeId node) {
-        ClusterMetadata state = rehearsal.life(node).metadataLog.state();
+    private static Membership membership(RingTestCluster cluster, NodeId node) {
+        ClusterMetadata state = cluster.node(node).metadataLog.state();
         assertThat(state).isNotNull();
         return state.membership();
     }
 
-    private static NodeId leader(Rehearsal rehearsal) {
-        NodeId leader = rehearsal.life(N1).metadataLog.view().leader();
+    private static NodeId leader(RingTestCluster cluster) {
+        NodeId leader = cluster.node(N1).metadataLog.view().leader();
         assertThat(leader).isNotNull();
         return leader;
     }
 
-    private static NodeId anotherThan(NodeId node) {
+    private static NodeId nodeOtherThan(NodeId node) {
         return node.equals(N1) ? N2 : N1;
     }
 
-    private static List<PendingRingChange.Step> steps(Rehearsal rehearsal) {
-        return rehearsal.epochs.stream()
-                .filter(membership -> membership.undertaking() != null)
-                .map(membership -> membership.undertaking().step())
+    private static List<PendingRingChange.Step> steps(RingTestCluster cluster) {
+        return cluster.membershipHistory.stream()
+                .filter(membership -> membership.pendingChange() != null)
+                .map(membership -> membership.pendingChange().step())
                 .toList();
     }
 
     /** Founders that have their leases, and a leader that has led for a term. */
-    private static Rehearsal settled(long seed, int initialMembers) {
-        Rehearsal rehearsal = new Rehearsal(seed, initialMembers);
-        rehearsal.run(25 * SECOND);
-        rehearsal.lives.values().forEach(life -> assertThat(life.servesStrict()).isTrue());
-        return rehearsal;
+    private static RingTestCluster stableCluster(long seed, int initialMembers) {
+        RingTestCluster cluster = new RingTestCluster(seed, initialMembers);
+        cluster.advanceNanos(25 * SECOND);
+        cluster.runningNodes
+                .values()
+                .forEach(runningNode -> assertThat(runningNode.mayServeStrict()).isTrue());
+        return cluster;
     }
 
-    private static int ticksIn(Rehearsal rehearsal, NodeId node, long nanos) {
-        int before = rehearsal.life(node).looks;
-        rehearsal.run(nanos);
-        return (rehearsal.life(node).looks - before) / membership(rehearsal, node).states().size();
-    }
-
-    @Test
-    void theyTickSeldomAtRestAndOftenWhileAMemberIsAway() {
-        Rehearsal rehearsal = settled(13, 5);
-        NodeId follower = anotherThan(leader(rehearsal));
-        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("at rest").isBetween(19, 21);
-
-        rehearsal.crash(N5);
-        rehearsal.life(follower).duties.reachChanged();
-        assertThat(ticksIn(rehearsal, follower, SECOND)).as("at once").isBetween(9, 11);
-
-        rehearsal.start(N5);
-        rehearsal.run(5 * SECOND);
-        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("again").isBetween(19, 21);
+    private static int countTicksDuring(RingTestCluster cluster, NodeId node, long nanos) {
+        int before = cluster.node(node).reachabilityChecks;
+        cluster.advanceNanos(nanos);
+        return (cluster.node(node).reachabilityChecks - before)
+                / membership(cluster, node).states().size();
     }
 
     @Test
-    void initialMembersDoWithoutALeaseUntilTheyWereGivenOne() {
-        Rehearsal rehearsal = new Rehearsal(12, 3);
-        rehearsal.crash(N3);
-        rehearsal.run(20 * SECOND);
-        assertThat(rehearsal.life(N1).servesStrict()).as("two of three have met").isTrue();
-        rehearsal.start(N3);
-        rehearsal.run(10 * SECOND);
-        assertThat(rehearsal.life(N1).servesStrict()).isTrue();
-        rehearsal.crash(N2);
-        rehearsal.crash(N3);
-        rehearsal.run(20 * SECOND);
-        assertThat(rehearsal.life(N1).servesStrict()).as("alone, and told of leases").isFalse();
-        rehearsal.crash(N1);
-        rehearsal.start(N1);
-        rehearsal.run(20 * SECOND);
-        assertThat(rehearsal.life(N1).servesStrict()).as("nor after a restart").isFalse();
+    void controllerTicksSlowlyWhenIdleAndQuicklyWhileMemberIsUnreachable() {
+        RingTestCluster cluster = stableCluster(13, 5);
+        NodeId follower = nodeOtherThan(leader(cluster));
+        assertThat(countTicksDuring(cluster, follower, 10 * SECOND))
+                .as("at rest")
+                .isBetween(19, 21);
+
+        cluster.crash(N5);
+        cluster.node(follower).controller.onReachabilityChanged();
+        assertThat(countTicksDuring(cluster, follower, SECOND)).as("at once").isBetween(9, 11);
+
+        cluster.start(N5);
+        cluster.advanceNanos(5 * SECOND);
+        assertThat(countTicksDuring(cluster, follower, 10 * SECOND)).as("again").isBetween(19, 21);
     }
 
     @Test
-    void aJoinPassesThroughAllEpochsAndTheJoinerVotesWhereItIsNeeded() {
-        Rehearsal rehearsal = settled(1, 2);
-        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1);
-        rehearsal.propose(N1, new RingChange.Join(Member.of(N3)));
-        rehearsal.run(SECOND);
-        rehearsal.enter(N3, N2);
-        rehearsal.run(60 * SECOND);
-        assertThat(steps(rehearsal))
+    void initialMembersNeedNoLeaseUntilFirstGrant() {
+        RingTestCluster cluster = new RingTestCluster(12, 3);
+        cluster.crash(N3);
+        cluster.advanceNanos(20 * SECOND);
+        assertThat(cluster.node(N1).mayServeStrict()).as("two of three have met").isTrue();
+        cluster.start(N3);
+        cluster.advanceNanos(10 * SECOND);
+        assertThat(cluster.node(N1).mayServeStrict()).isTrue();
+        cluster.crash(N2);
+        cluster.crash(N3);
+        cluster.advanceNanos(20 * SECOND);
+        assertThat(cluster.node(N1).mayServeStrict()).as("alone, and told of leases").isFalse();
+        cluster.crash(N1);
+        cluster.start(N1);
+        cluster.advanceNanos(20 * SECOND);
+        assertThat(cluster.node(N1).mayServeStrict()).as("nor after a restart").isFalse();
+    }
+
+    @Test
+    void joinRunsAllStepsAndNewMemberBecomesVoter() {
+        RingTestCluster cluster = stableCluster(1, 2);
+        assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1);
+        cluster.propose(N1, new RingChange.Join(Member.of(N3)));
+        cluster.advanceNanos(SECOND);
+        cluster.startAndCatchUp(N3, N2);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(steps(cluster))
                 .containsExactly(PendingRingChange.Step.BEGIN, PendingRingChange.Step.SWITCH);
-        Membership membership = membership(rehearsal, N1);
+        Membership membership = membership(cluster, N1);
         assertThat(membership.epoch()).isEqualTo(new Epoch(4));
         assertThat(membership.states()).containsEntry(N3, MemberState.ACTIVE);
-        assertThat(membership.dropping()).isEmpty();
-        assertThat(rehearsal.allAreAt(membership)).isTrue();
-        assertThat(rehearsal.life(N3).servesStrict()).isTrue();
-        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N3);
+        assertThat(membership.pendingDrops()).isEmpty();
+        assertThat(cluster.hasConvergedOn(membership)).isTrue();
+        assertThat(cluster.node(N3).mayServeStrict()).isTrue();
+        assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1, N2, N3);
     }
 
     @Test
     void aStandbyJoinsInOneEpoch() {
-        Rehearsal rehearsal = settled(2, 3);
-        rehearsal.propose(N1, new RingChange.Join(new Member(N4, Member.DEFAULT_ZONE, 0)));
-        rehearsal.run(SECOND);
-        rehearsal.enter(N4, N2);
-        rehearsal.run(30 * SECOND);
-        assertThat(steps(rehearsal)).isEmpty();
-        assertThat(membership(rehearsal, N4).epoch()).isEqualTo(new Epoch(2));
-        assertThat(rehearsal.life(N4).servesStrict()).isTrue();
+        RingTestCluster cluster = stableCluster(2, 3);
+        cluster.propose(N1, new RingChange.Join(new Member(N4, Member.DEFAULT_ZONE, 0)));
+        cluster.advanceNanos(SECOND);
+        cluster.startAndCatchUp(N4, N2);
+        cluster.advanceNanos(30 * SECOND);
+        assertThat(steps(cluster)).isEmpty();
+        assertThat(membership(cluster, N4).epoch()).isEqualTo(new Epoch(2));
+        assertThat(cluster.node(N4).mayServeStrict()).isTrue();
     }
 
     @Test
-    void whoLeavesIsLetGoOnlyWhenItHasHandedOverAndItsSeatIsTaken() {
-        Rehearsal rehearsal = settled(3, 4);
-        rehearsal.nobodyHandsOver = true;
-        rehearsal.propose(N1, new RingChange.Leave(N3, false));
-        rehearsal.run(60 * SECOND);
-        assertThat(membership(rehearsal, N1).epoch()).isEqualTo(new Epoch(3));
-        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
-        rehearsal.nobodyHandsOver = false;
-        rehearsal.run(30 * SECOND);
-        Membership membership = membership(rehearsal, N1);
-        assertThat(membership.former()).containsExactly(N3);
-        assertThat(membership.undertaking()).isNull();
-        assertThat(membership.dropping()).isEmpty();
+    void leaveCompletesOnlyAfterHandoverAndVoterReplacement() {
+        RingTestCluster cluster = stableCluster(3, 4);
+        cluster.areHandoversStalled = true;
+        cluster.propose(N1, new RingChange.Leave(N3, false));
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(membership(cluster, N1).epoch()).isEqualTo(new Epoch(3));
+        assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
+        cluster.areHandoversStalled = false;
+        cluster.advanceNanos(30 * SECOND);
+        Membership membership = membership(cluster, N1);
+        assertThat(membership.formerMembers()).containsExactly(N3);
+        assertThat(membership.pendingChange()).isNull();
+        assertThat(membership.pendingDrops()).isEmpty();
     }
 
     @Test
-    void readsStayWithTheOldRingUntilAllIsFetched() {
-        Rehearsal rehearsal = settled(4, 4);
-        rehearsal.nobodyFetches = true;
-        rehearsal.propose(N1, new RingChange.Leave(N4, false));
-        rehearsal.run(60 * SECOND);
-        assertThat(membership(rehearsal, N1).epoch()).isEqualTo(new Epoch(2));
-        rehearsal.nobodyFetches = false;
-        rehearsal.run(60 * SECOND);
-        assertThat(membership(rehearsal, N1).former()).containsExactly(N4);
+    void readsUseOldRingUntilFetchesComplete() {
+        RingTestCluster cluster = stableCluster(4, 4);
+        cluster.areFetchesStalled = true;
+        cluster.propose(N1, new RingChange.Leave(N4, false));
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(membership(cluster, N1).epoch()).isEqualTo(new Epoch(2));
+        cluster.areFetchesStalled = false;
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(membership(cluster, N1).formerMembers()).containsExactly(N4);
     }
 
     @Test
-    void aDeadMemberIsRemovedOnceItsLeaseIsSurelyOver() {
-        Rehearsal rehearsal = settled(5, 5);
-        rehearsal.crash(N5);
-        rehearsal.propose(N1, new RingChange.Remove(N5, false));
-        rehearsal.run(5 * SECOND);
-        assertThat(membership(rehearsal, N1).epoch()).isEqualTo(new Epoch(2));
-        rehearsal.run(30 * SECOND);
-        Membership membership = membership(rehearsal, N1);
-        assertThat(membership.former()).containsExactly(N5);
-        assertThat(membership.undertaking()).isNull();
+    void deadMemberIsRemovedAfterItsLeaseExpires() {
+        RingTestCluster cluster = stableCluster(5, 5);
+        cluster.crash(N5);
+        cluster.propose(N1, new RingChange.Remove(N5, false));
+        cluster.advanceNanos(5 * SECOND);
+        assertThat(membership(cluster, N1).epoch()).isEqualTo(new Epoch(2));
+        cluster.advanceNanos(30 * SECOND);
+        Membership membership = membership(cluster, N1);
+        assertThat(membership.formerMembers()).containsExactly(N5);
+        assertThat(membership.pendingChange()).isNull();
     }
 
     @Test
-    void aMemberThatIsCutOffServesStrictlyAsLongAsItsLeaseAndTheChangeWaitsForThat() {
-        Rehearsal rehearsal = settled(6, 5);
-        rehearsal.cutOff.add(N5);
-        rehearsal.propose(N1, new RingChange.Leave(N4, false));
-        rehearsal.run(4 * SECOND);
-        assertThat(rehearsal.life(N5).servesStrict()).isTrue();
-        assertThat(membership(rehearsal, N1).epoch()).isEqualTo(new Epoch(2));
-        rehearsal.run(30 * SECOND);
-        assertThat(rehearsal.life(N5).servesStrict()).isFalse();
-        assertThat(rehearsal.life(N5).epoch()).isEqualTo(Epoch.FIRST);
-        rehearsal.cutOff.clear();
-        rehearsal.run(60 * SECOND);
-        assertThat(rehearsal.life(N5).servesStrict()).isTrue();
-        assertThat(membership(rehearsal, N5).former()).containsExactly(N4);
+    void ringChangeWaitsUntilLeaseOfIsolatedMemberExpires() {
+        RingTestCluster cluster = stableCluster(6, 5);
+        cluster.isolatedNodes.add(N5);
+        cluster.propose(N1, new RingChange.Leave(N4, false));
+        cluster.advanceNanos(4 * SECOND);
+        assertThat(cluster.node(N5).mayServeStrict()).isTrue();
+        assertThat(membership(cluster, N1).epoch()).isEqualTo(new Epoch(2));
+        cluster.advanceNanos(30 * SECOND);
+        assertThat(cluster.node(N5).mayServeStrict()).isFalse();
+        assertThat(cluster.node(N5).epoch()).isEqualTo(Epoch.FIRST);
+        cluster.isolatedNodes.clear();
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(cluster.node(N5).mayServeStrict()).isTrue();
+        assertThat(membership(cluster, N5).formerMembers()).containsExactly(N4);
     }
 
     @Test
-    void aNewLeaderWaitsForAWholeLeaseAndThenGoesOn() {
-        Rehearsal rehearsal = settled(7, 5);
-        rehearsal.nobodyFetches = true;
-        rehearsal.propose(N1, new RingChange.Leave(N5, false));
-        rehearsal.run(8 * SECOND);
-        NodeId leader = leader(rehearsal);
-        NodeId other = anotherThan(leader);
-        rehearsal.nobodyFetches = false;
-        rehearsal.crash(leader);
-        rehearsal.run(9 * SECOND);
-        assertThat(membership(rehearsal, other).epoch()).isEqualTo(new Epoch(2));
-        rehearsal.start(leader);
-        rehearsal.run(60 * SECOND);
-        assertThat(membership(rehearsal, other).former()).containsExactly(N5);
+    void newLeaderWaitsOneLeaseTermBeforeContinuingRingChange() {
+        RingTestCluster cluster = stableCluster(7, 5);
+        cluster.areFetchesStalled = true;
+        cluster.propose(N1, new RingChange.Leave(N5, false));
+        cluster.advanceNanos(8 * SECOND);
+        NodeId leader = leader(cluster);
+        NodeId other = nodeOtherThan(leader);
+        cluster.areFetchesStalled = false;
+        cluster.crash(leader);
+        cluster.advanceNanos(9 * SECOND);
+        assertThat(membership(cluster, other).epoch()).isEqualTo(new Epoch(2));
+        cluster.start(leader);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(membership(cluster, other).formerMembers()).containsExactly(N5);
     }
 
     @Test
-    void aLeaderThatLeavesHandsItsSeatOverAndTheChangeEnds() {
-        Rehearsal rehearsal = settled(8, 4);
-        NodeId leader = leader(rehearsal);
-        NodeId other = anotherThan(leader);
-        rehearsal.propose(other, new RingChange.Leave(leader, false));
-        rehearsal.run(90 * SECOND);
-        assertThat(membership(rehearsal, other).former()).containsExactly(leader);
-        assertThat(membership(rehearsal, other).undertaking()).isNull();
-        assertThat(rehearsal.life(other).metadataLog.view().voters()).hasSize(3);
+    void leavingLeaderIsReplacedAsVoterAndChangeCompletes() {
+        RingTestCluster cluster = stableCluster(8, 4);
+        NodeId leader = leader(cluster);
+        NodeId other = nodeOtherThan(leader);
+        cluster.propose(other, new RingChange.Leave(leader, false));
+        cluster.advanceNanos(90 * SECOND);
+        assertThat(membership(cluster, other).formerMembers()).containsExactly(leader);
+        assertThat(membership(cluster, other).pendingChange()).isNull();
+        assertThat(cluster.node(other).metadataLog.view().voters()).hasSize(3);
     }
 
     /** Else the cluster would be left with a voter that nobody hears again. */
     @Test
-    void aNewcomerGivesItsSeatBackBeforeItGoesWithAChangeThatIsUndone() {
-        Rehearsal rehearsal = settled(12, 3);
-        rehearsal.nobodyHandsOver = true;
-        rehearsal.propose(N1, new RingChange.Replace(N3, Member.of(N4), false));
-        rehearsal.run(SECOND);
-        rehearsal.enter(N4, N2);
-        rehearsal.run(60 * SECOND);
-        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
+    void cancelledChangeWaitsUntilJoiningNodeIsNoLongerVoter() {
+        RingTestCluster cluster = stableCluster(12, 3);
+        cluster.areHandoversStalled = true;
+        cluster.propose(N1, new RingChange.Replace(N3, Member.of(N4), false));
+        cluster.advanceNanos(SECOND);
+        cluster.startAndCatchUp(N4, N2);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
 
-        rehearsal.crash(N3);
-        rehearsal.propose(N1, new Command.Cancel());
-        rehearsal.run(28 * SECOND);
-        assertThat(membership(rehearsal, N1).undertaking()).isNotNull();
+        cluster.crash(N3);
+        cluster.propose(N1, new Command.Cancel());
+        cluster.advanceNanos(28 * SECOND);
+        assertThat(membership(cluster, N1).pendingChange()).isNotNull();
 
-        rehearsal.start(N3);
-        rehearsal.run(60 * SECOND);
-        assertThat(membership(rehearsal, N1).undertaking()).isNull();
-        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N3);
+        cluster.start(N3);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(membership(cluster, N1).pendingChange()).isNull();
+        assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1, N2, N3);
     }
 
     @Test
-    void aChangeThatIsCancelledWalksBack() {
-        Rehearsal rehearsal = settled(9, 4);
-        rehearsal.nobodyHandsOver = true;
-        rehearsal.propose(N1, new RingChange.Leave(N4, false));
-        rehearsal.run(60 * SECOND);
-        assertThat(membership(rehearsal, N1).epoch()).isEqualTo(new Epoch(3));
-        rehearsal.propose(N2, new Command.Cancel());
-        rehearsal.run(30 * SECOND);
-        Membership membership = membership(rehearsal, N1);
+    void cancelledChangeReversesItsSteps() {
+        RingTestCluster cluster = stableCluster(9, 4);
+        cluster.areHandoversStalled = true;
+        cluster.propose(N1, new RingChange.Leave(N4, false));
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(membership(cluster, N1).epoch()).isEqualTo(new Epoch(3));
+        cluster.propose(N2, new Command.Cancel());
+        cluster.advanceNanos(30 * SECOND);
+        Membership membership = membership(cluster, N1);
         assertThat(membership.epoch()).isEqualTo(new Epoch(5));
-        assertThat(membership.undertaking()).isNull();
-        assertThat(membership.former()).isEmpty();
-        assertThat(membership.dropping()).isNotEmpty();
-        rehearsal.nobodyHandsOver = false;
-        rehearsal.run(30 * SECOND);
-        assertThat(membership(rehearsal, N1).dropping()).isEmpty();
+        assertThat(membership.pendingChange()).isNull();
+        assertThat(membership.formerMembers()).isEmpty();
+        assertThat(membership.pendingDrops()).isNotEmpty();
+        cluster.areHandoversStalled = false;
+        cluster.advanceNanos(30 * SECOND);
+        assertThat(membership(cluster, N1).pendingDrops()).isEmpty();
     }
 
     @Test
-    void aDeadVoterIsReplacedWhereAHealthyMemberStandsBy() {
-        Rehearsal rehearsal = settled(10, 5);
-        rehearsal.crash(N3);
-        rehearsal.run(25 * SECOND);
-        assertThat(rehearsal.life(N1).metadataLog.view().voters()).contains(N3);
-        rehearsal.run(40 * SECOND);
-        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
+    void deadVoterIsReplacedByHealthyMember() {
+        RingTestCluster cluster = stableCluster(10, 5);
+        cluster.crash(N3);
+        cluster.advanceNanos(25 * SECOND);
+        assertThat(cluster.node(N1).metadataLog.view().voters()).contains(N3);
+        cluster.advanceNanos(40 * SECOND);
+        assertThat(cluster.node(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
     }
 
     @Test
-    void aMemberThatLostItsDiskIsNeverSeatedUnderItsOldIncarnation() {
+    void memberThatLostItsDiskNeverBecomesVoterUnderOldIncarnation() {
         for (long seed = 1; seed <= 12; seed++) {
-            Rehearsal rehearsal = settled(seed, 4);
-            long old = rehearsal.life(N4).metadataLog.incarnationOf(N4);
-            rehearsal.wipe(N4);
-            rehearsal.enter(N4, anotherThan(leader(rehearsal)));
+            RingTestCluster cluster = stableCluster(seed, 4);
+            long oldIncarnation = cluster.node(N4).metadataLog.incarnationOf(N4);
+            cluster.wipe(N4);
+            cluster.startAndCatchUp(N4, nodeOtherThan(leader(cluster)));
 
-            rehearsal.propose(N1, new RingChange.Leave(N3, false));
+            cluster.propose(N1, new RingChange.Leave(N3, false));
 
-            MetadataLog watcher = rehearsal.life(N1).metadataLog;
-            for (int step = 0; step < 60_000 && !watcher.voters().contains(N4); step++) {
-                rehearsal.run(SECOND / 1_000);
+            MetadataLog log = cluster.node(N1).metadataLog;
+            for (int step = 0; step < 60_000 && !log.voters().contains(N4); step++) {
+                cluster.advanceNanos(SECOND / 1_000);
             }
-            assertThat(watcher.voters().incarnationOf(N4))
+            assertThat(log.voters().incarnationOf(N4))
                     .as("seed %d", seed)
-                    .isNotEqualTo(old)
-                    .isEqualTo(rehearsal.life(N4).metadataLog.incarnationOf(N4));
+                    .isNotEqualTo(oldIncarnation)
+                    .isEqualTo(cluster.node(N4).metadataLog.incarnationOf(N4));
         }
     }
 
     @Test
-    void aLeaderThatStoodStillForAMinuteTakesNoStepThatIsNotDue() {
-        Rehearsal rehearsal = settled(11, 5);
-        NodeId leader = leader(rehearsal);
-        NodeId other = anotherThan(leader);
-        rehearsal.life(leader).environment.pause(60 * SECOND);
-        rehearsal.run(20 * SECOND);
-        rehearsal.propose(other, new RingChange.Leave(N5, false));
-        rehearsal.run(120 * SECOND);
-        assertThat(membership(rehearsal, leader).former()).containsExactly(N5);
+    void leaderPausedForAMinuteDoesNotAdvanceChangePrematurely() {
+        RingTestCluster cluster = stableCluster(11, 5);
+        NodeId leader = leader(cluster);
+        NodeId other = nodeOtherThan(leader);
+        cluster.node(leader).environment.pause(60 * SECOND);
+        cluster.advanceNanos(20 * SECOND);
+        cluster.propose(other, new RingChange.Leave(N5, false));
+        cluster.advanceNanos(120 * SECOND);
+        assertThat(membership(cluster, leader).formerMembers()).containsExactly(N5);
     }
 
-    /** Whatever happens, the rules hold that a {@link Rehearsal} checks, and changes end. */
+    /** Whatever happens, the rules hold that a {@link RingTestCluster} checks, and changes end. */
     @Test
     @Tag("ci")
-    void changesEndAndQuorumsMeetThroughCrashesCutsAndPauses() {
+    void changesCompleteAndQuorumsIntersectDespiteCrashesPartitionsAndPauses() {
         Property.forAll(
                 40,
                 random -> random.nextLong(),
                 seed -> {
-                    Rehearsal rehearsal = new Rehearsal(seed, 5);
+                    RingTestCluster cluster = new RingTestCluster(seed, 5);
                     SplittableRandom random = new SplittableRandom(seed);
                     int nextId = 6;
-                    List.copyOf(rehearsal.lives.keySet())
-                            .forEach(node -> rehearsal.replaceDisk(node, 0));
-                    rehearsal.run(20 * SECOND);
+                    List.copyOf(cluster.runningNodes.keySet())
+                            .forEach(node -> cluster.replaceDisk(node, 0));
+                    cluster.advanceNanos(20 * SECOND);
                     for (int i = 0; i < 40; i++) {
-                        nextId = act(rehearsal, random, nextId);
-                        rehearsal.run(random.nextLong(8 * SECOND));
+                        nextId = performRandomAction(cluster, random, nextId);
+                        cluster.advanceNanos(random.nextLong(8 * SECOND));
                     }
-                    endsQuietly(rehearsal);
+                    healAndAssertConvergence(cluster);
                 });
     }
 
-    private static int act(Rehearsal rehearsal, SplittableRandom random, int nextId) {
-        List<NodeId> running = List.copyOf(rehearsal.lives.keySet());
-        NodeId any = running.get(random.nextInt(running.size()));
-        Membership known = rehearsal.epochs.getLast();
-        List<NodeId> members = List.copyOf(known.states().keySet());
+    private static int performRandomAction(
+            RingTestCluster cluster, SplittableRandom random, int nextId) {
+        List<NodeId> running = List.copyOf(cluster.runningNodes.keySet());
+        NodeId anyNode = running.get(random.nextInt(running.size()));
+        Membership membership = cluster.membershipHistory.getLast();
+        List<NodeId> members = List.copyOf(membership.states().keySet());
         NodeId member = members.get(random.nextInt(members.size()));
-        rehearsal.network.setFaults(random.nextInt(3) == 0 ? 0.1 : 0, 0);
+        cluster.network.setFaults(random.nextInt(3) == 0 ? 0.1 : 0, 0);
         switch (random.nextInt(11)) {
-            case 0 -> rehearsal.propose(any, new RingChange.Leave(member, false));
+            case 0 -> cluster.propose(anyNode, new RingChange.Leave(member, false));
             case 1 -> {
                 NodeId joiner = new NodeId("n" + nextId);
-                rehearsal.propose(any, new RingChange.Join(Member.of(joiner)));
-                rehearsal.enter(joiner, any);
-                rehearsal.replaceDisk(joiner, 0);
+                cluster.propose(anyNode, new RingChange.Join(Member.of(joiner)));
+                cluster.startAndCatchUp(joiner, anyNode);
+                cluster.replaceDisk(joiner, 0);
                 return nextId + 1;
             }
-            case 2 -> rehearsal.propose(any, new RingChange.Reshape(member(known, member, random)));
-            case 3 -> rehearsal.propose(any, new Command.Cancel());
+            case 2 ->
+                    cluster.propose(
+                            anyNode, new RingChange.Reshape(member(membership, member, random)));
+            case 3 -> cluster.propose(anyNode, new Command.Cancel());
             case 4 -> {
                 if (running.size() > 4) {
-                    rehearsal.crash(any);
+                    cluster.crash(anyNode);
                 }
             }
-            case 5 -> members.forEach(node -> restart(rehearsal, node));
+            case 5 -> members.forEach(node -> startIfDown(cluster, node));
             case 6 -> {
-                if (rehearsal.cutOff.size() < 2) {
-                    rehearsal.cutOff.add(any);
+                if (cluster.isolatedNodes.size() < 2) {
+                    cluster.isolatedNodes.add(anyNode);
                 }
             }
-            case 7 -> rehearsal.cutOff.clear();
-            case 8 -> rehearsal.life(any).environment.pause(random.nextLong(40 * SECOND));
-            case 9 -> rehearsal.replaceDisk(member, random.nextLong());
-            default -> rehearsal.propose(any, new RingChange.Remove(member, false));
+            case 7 -> cluster.isolatedNodes.clear();
+            case 8 -> cluster.node(anyNode).environment.pause(random.nextLong(40 * SECOND));
+            case 9 -> cluster.replaceDisk(member, random.nextLong());
+            default -> cluster.propose(anyNode, new RingChange.Remove(member, false));
         }
         return nextId;
     }
 
-    private static Member member(Membership known, NodeId id, SplittableRandom random) {
-        Member member = known.member(id);
+    private static Member member(Membership membership, NodeId id, SplittableRandom random) {
+        Member member = membership.member(id);
         assertThat(member).isNotNull();
         return new Member(id, member.zone(), 1 + random.nextInt(3));
     }
 
-    private static void restart(Rehearsal rehearsal, NodeId node) {
-        if (!rehearsal.lives.containsKey(node)) {
-            rehearsal.start(node);
+    private static void startIfDown(RingTestCluster cluster, NodeId node) {
+        if (!cluster.runningNodes.containsKey(node)) {
+            cluster.start(node);
         }
     }
 
-    private static void endsQuietly(Rehearsal rehearsal) {
-        rehearsal.network.setFaults(0, 0);
-        rehearsal.cutOff.clear();
-        rehearsal.run(45 * SECOND);
+    private static void healAndAssertConvergence(RingTestCluster cluster) {
+        cluster.network.setFaults(0, 0);
+        cluster.isolatedNodes.clear();
+        cluster.advanceNanos(45 * SECOND);
         for (int i = 0; i < 3; i++) {
-            List<NodeId> members = List.copyOf(rehearsal.epochs.getLast().states().keySet());
-            members.forEach(node -> restart(rehearsal, node));
-            rehearsal.run(60 * SECOND);
+            List<NodeId> members =
+                    List.copyOf(cluster.membershipHistory.getLast().states().keySet());
+            members.forEach(node -> startIfDown(cluster, node));
+            cluster.advanceNanos(60 * SECOND);
         }
-        NodeId any = rehearsal.epochs.getLast().ring().members().getFirst().id();
-        Membership last = membership(rehearsal, any);
-        assertThat(last.undertaking()).isNull();
-        assertThat(last.dropping()).isEmpty();
-        assertThat(rehearsal.allAreAt(last)).isTrue();
-        for (NodeId member : last.states().keySet()) {
-            assertThat(rehearsal.life(member).registration.isRegistered())
-                    .isEqualTo(rehearsal.diskIds.containsKey(member));
+        NodeId anyNode = cluster.membershipHistory.getLast().ring().members().getFirst().id();
+        Membership finalMembership = membership(cluster, anyNode);
+        assertThat(finalMembership.pendingChange()).isNull();
+        assertThat(finalMembership.pendingDrops()).isEmpty();
+        assertThat(cluster.hasConvergedOn(finalMembership)).isTrue();
+        for (NodeId member : finalMembership.states().keySet()) {
+            assertThat(cluster.node(member).registration.isRegistered())
+                    .isEqualTo(cluster.diskIds.containsKey(member));
         }
     }
 
-    private static void restartWithLease(Rehearsal rehearsal, NodeId node, long nanos) {
-        rehearsal.crash(node);
-        rehearsal.leaseNanos.put(node, nanos);
-        rehearsal.start(node);
-        rehearsal.run(20 * SECOND);
+    private static void restartWithLease(RingTestCluster cluster, NodeId node, long nanos) {
+        cluster.crash(node);
+        cluster.leaseNanos.put(node, nanos);
+        cluster.start(node);
+        cluster.advanceNanos(20 * SECOND);
     }
 
     /** The rehearsal fails as soon as a member serves by a ring that the others have left. */
-    private static Rehearsal removeAMemberWithALongerSetting(boolean withFault) {
-        Rehearsal rehearsal = settled(21, 5);
-        restartWithLease(rehearsal, N5, 120 * SECOND);
-        rehearsal.leasesFollowOwnSetting = withFault;
+    private static RingTestCluster removeMemberWithLongerLeaseSetting(boolean withFault) {
+        RingTestCluster cluster = stableCluster(21, 5);
+        restartWithLease(cluster, N5, 120 * SECOND);
+        cluster.usesLocalLeaseSetting = withFault;
 
-        rehearsal.cutOff.add(N5);
-        rehearsal.propose(N1, new RingChange.Remove(N5, true));
-        rehearsal.run(40 * SECOND);
-        return rehearsal;
+        cluster.isolatedNodes.add(N5);
+        cluster.propose(N1, new RingChange.Remove(N5, true));
+        cluster.advanceNanos(40 * SECOND);
+        return cluster;
     }
 
     @Test
-    void aMemberWithALongerSettingStopsServingBeforeTheOthersPassIt() {
-        Rehearsal rehearsal = removeAMemberWithALongerSetting(false);
+    void memberWithLongerLeaseSettingStopsServingBeforeRingAdvances() {
+        RingTestCluster cluster = removeMemberWithLongerLeaseSetting(false);
 
-        assertThat(membership(rehearsal, N1).former()).containsExactly(N5);
-        assertThat(rehearsal.life(N5).servesStrict()).isFalse();
+        assertThat(membership(cluster, N1).formerMembers()).containsExactly(N5);
+        assertThat(cluster.node(N5).mayServeStrict()).isFalse();
     }
 
     @Test
-    void aLeaseThatFollowsTheMembersOwnSettingIsDetected() {
-        assertThatThrownBy(() -> removeAMemberWithALongerSetting(true))
+    void plantedFaultOfUsingLocalLeaseSettingIsDetected() {
+        assertThatThrownBy(() -> removeMemberWithLongerLeaseSetting(true))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("n5 serves before");
     }
 
     @Test
     void aRollingRestartChangesTheLeaseOfTheWholeCluster() {
-        Rehearsal rehearsal = settled(22, 3);
-        assertThat(rehearsal.life(N1).metadataLog.state().lease())
+        RingTestCluster cluster = stableCluster(22, 3);
+        assertThat(cluster.node(N1).metadataLog.state().lease())
                 .as("for the default")
                 .isEqualTo(LeaseMetadata.DEFAULT);
 
         for (long nanos : List.of(40 * SECOND, 3 * SECOND)) {
-            List.of(N1, N2, N3).forEach(node -> restartWithLease(rehearsal, node, nanos));
-            rehearsal.run(60 * SECOND);
-            assertThat(rehearsal.life(N1).metadataLog.state().lease())
+            List.of(N1, N2, N3).forEach(node -> restartWithLease(cluster, node, nanos));
+            cluster.advanceNanos(60 * SECOND);
+            assertThat(cluster.node(N1).metadataLog.state().lease())
                     .isEqualTo(new LeaseMetadata(nanos, nanos));
 
-            rehearsal.cutOff.add(N3);
-            rehearsal.run(nanos / 2);
-            assertThat(rehearsal.life(N3).servesStrict()).isTrue();
-            rehearsal.run(nanos / 2);
-            assertThat(rehearsal.life(N3).servesStrict()).isFalse();
-            rehearsal.cutOff.clear();
+            cluster.isolatedNodes.add(N3);
+            cluster.advanceNanos(nanos / 2);
+            assertThat(cluster.node(N3).mayServeStrict()).isTrue();
+            cluster.advanceNanos(nanos / 2);
+            assertThat(cluster.node(N3).mayServeStrict()).isFalse();
+            cluster.isolatedNodes.clear();
         }
     }
 
-    private static Rehearsal removeWhileTwoAreDead(NodeId... removed) {
-        Rehearsal rehearsal = settled(23, 5);
-        rehearsal.crash(N4);
-        rehearsal.crash(N5);
+    private static RingTestCluster removeWhileTwoAreDead(NodeId... removed) {
+        RingTestCluster cluster = stableCluster(23, 5);
+        cluster.crash(N4);
+        cluster.crash(N5);
 
-        rehearsal.propose(
+        cluster.propose(
                 N1,
                 RingChange.of(
                         Stream.of(removed)
                                 .<RingChange>map(node -> new RingChange.Remove(node, false))
                                 .toList()));
-        rehearsal.run(60 * SECOND);
-        return rehearsal;
+        cluster.advanceNanos(60 * SECOND);
+        return cluster;
     }
 
     @Test
     void twoDeadMembersAreRemovedInOneChange() {
-        Rehearsal rehearsal = removeWhileTwoAreDead(N4, N5);
+        RingTestCluster cluster = removeWhileTwoAreDead(N4, N5);
 
-        assertThat(membership(rehearsal, N1).former()).containsExactly(N4, N5);
-        assertThat(steps(rehearsal))
+        assertThat(membership(cluster, N1).formerMembers()).containsExactly(N4, N5);
+        assertThat(steps(cluster))
                 .containsExactly(PendingRingChange.Step.BEGIN, PendingRingChange.Step.SWITCH);
     }
 
     @Test
-    void aChangeThatOmitsOneOfTwoDeadMembersWaitsForIt() {
-        Rehearsal rehearsal = removeWhileTwoAreDead(N4);
+    void removingOnlyOneOfTwoDeadMembersStallsAtFirstStep() {
+        RingTestCluster cluster = removeWhileTwoAreDead(N4);
 
-        assertThat(steps(rehearsal)).containsExactly(PendingRingChange.Step.BEGIN);
+        assertThat(steps(cluster)).containsExactly(PendingRingChange.Step.BEGIN);
     }
 
     /** All three voters begin in one zone, which is lost after two members got other zones. */
     private static boolean survivesTheLossOfTheFirstZone(boolean withFault) {
-        Rehearsal rehearsal = settled(24, 5);
-        rehearsal.nonVotersSeemUnreachable = withFault;
-        rehearsal.propose(N1, new Command.SetMember(N4, null, "b"));
-        rehearsal.run(60 * SECOND);
-        rehearsal.propose(N1, new Command.SetMember(N5, null, "c"));
-        rehearsal.run(60 * SECOND);
+        RingTestCluster cluster = stableCluster(24, 5);
+        cluster.nonVotersSeemUnreachable = withFault;
+        cluster.propose(N1, new Command.SetMember(N4, null, "b"));
+        cluster.advanceNanos(60 * SECOND);
+        cluster.propose(N1, new Command.SetMember(N5, null, "c"));
+        cluster.advanceNanos(60 * SECOND);
 
-        List.of(N1, N2, N3).forEach(rehearsal::crash);
-        rehearsal.run(30 * SECOND);
-        return rehearsal.life(N4).servesStrict() && rehearsal.life(N5).servesStrict();
+        List.of(N1, N2, N3).forEach(cluster::crash);
+        cluster.advanceNanos(30 * SECOND);
+        return cluster.node(N4).mayServeStrict() && cluster.node(N5).mayServeStrict();
     }
 
     @Test
-    void votersSpreadOverTheZonesSoThatLosingAnyZoneStopsNothing() {
+    void votersSpreadOverZonesSoThatClusterSurvivesZoneFailure() {
         assertThat(survivesTheLossOfTheFirstZone(false)).isTrue();
     }
 
     @Test
-    void seatsThatDoNotMoveAreDetected() {
+    void plantedFaultOfKeepingVotersInOneZoneIsDetected() {
         assertThat(survivesTheLossOfTheFirstZone(true)).isFalse();
     }
 
     @Test
-    void startingNodesProposeTheirAddressesZonesAndOneClusterIdUntilAgreed() {
-        Rehearsal rehearsal = settled(25, 3);
+    void startupProposalsCommitAddressZonesAndClusterId() {
+        RingTestCluster cluster = stableCluster(25, 3);
         MemberAddress address = new MemberAddress(new HostPort("moved", 9101), null);
-        rehearsal.cutOff.add(N3);
-        rehearsal.lives.forEach((node, life) -> {
-            var proposals = new StartupProposals(node, life.metadataLog, life.environment);
-            proposals.zone("zone-" + node);
-            proposals.clusterId(ClusterId.of(List.of(node), 1), () -> rehearsal.cutOff.isEmpty());
+        cluster.isolatedNodes.add(N3);
+        cluster.runningNodes.forEach((node, runningNode) -> {
+            var proposals =
+                    new StartupProposals(node, runningNode.metadataLog, runningNode.environment);
+            proposals.proposeZone("zone-" + node);
+            proposals.proposeClusterId(
+                    ClusterId.of(List.of(node), 1), () -> cluster.isolatedNodes.isEmpty());
         });
-        new StartupProposals(N3, rehearsal.life(N3).metadataLog, rehearsal.life(N3).environment)
-                .address(address);
-        rehearsal.run(60 * SECOND);
-        assertThat(rehearsal.life(N1).metadataLog.state().id()).isNull();
+        new StartupProposals(N3, cluster.node(N3).metadataLog, cluster.node(N3).environment)
+                .proposeAddress(address);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(cluster.node(N1).metadataLog.state().id()).isNull();
 
-        rehearsal.cutOff.clear();
-        rehearsal.run(120 * SECOND);
+        cluster.isolatedNodes.clear();
+        cluster.advanceNanos(120 * SECOND);
 
-        ClusterMetadata state = rehearsal.life(N1).metadataLog.state();
+        ClusterMetadata state = cluster.node(N1).metadataLog.state();
         assertThat(state.id()).isNotNull();
         assertThat(state.addresses()).containsEntry(N3, address);
         assertThat(state.membership().ring().members())

@@ -49,56 +49,57 @@ class ThousandMembersTest {
     private final SplittableRandom random = new SplittableRandom(1);
     private final VirtualTime time = new VirtualTime();
     private final Network network = new Network(time, HOP_NANOS);
-    private final SortedMap<NodeId, Place> places = new TreeMap<>();
+    private final SortedMap<NodeId, LogOnlyNode> nodes = new TreeMap<>();
     private long messages;
     private long bytes;
-    private int arrived;
+    private int updatedMembers;
 
     /** A member that does nothing but agree. */
-    private final class Place implements MetadataLogListener {
+    private final class LogOnlyNode implements MetadataLogListener {
         private final NodeId self;
         private final MetadataLog metadataLog;
 
-        Place(NodeId self, ClusterMetadata initial) {
+        LogOnlyNode(NodeId self, ClusterMetadata initial) {
             this.self = self;
-            LogState begun = PaxosLog.begin(BootstrapSnapshot.snapshot(initial, VOTERS), random);
+            LogState initialState =
+                    PaxosLog.initialState(BootstrapSnapshot.snapshot(initial, VOTERS), random);
             FakeEnvironment environment = new FakeEnvironment(time, random, this::send);
-            this.metadataLog = new MetadataLog(self, begun, this::save, environment, this);
+            this.metadataLog = new MetadataLog(self, initialState, this::save, environment, this);
         }
 
-        private void save(byte[] state, Runnable durable) {
-            time.later(SYNC_NANOS, durable);
+        private void save(byte[] state, Runnable onDurable) {
+            time.schedule(SYNC_NANOS, onDurable);
         }
 
         private void send(NodeId to, Message message) {
             messages++;
             bytes += Frames.encode(message).length;
-            Place target = places.get(to);
+            LogOnlyNode target = nodes.get(to);
             if (target != null && message instanceof ConsensusMessage consensus) {
                 network.send(
-                        self, to, () -> target.metadataLog.received(self, consensus.message()));
+                        self, to, () -> target.metadataLog.onMessage(self, consensus.message()));
             }
         }
 
         @Override
-        public void agreed(ClusterMetadata state) {
+        public void onMetadataChanged(ClusterMetadata state) {
             if (state.membership().epoch().compareTo(Epoch.FIRST) > 0) {
-                arrived++;
+                updatedMembers++;
             }
         }
 
         @Override
-        public void happened(Enum<?> event) {}
+        public void recordEvent(Enum<?> event) {}
 
         @Override
-        public void notUnderstood(String why) {
-            throw new AssertionError(why);
+        public void onUndecodable(String reason) {
+            throw new AssertionError(reason);
         }
     }
 
     private void runFor(long nanos) {
-        long until = time.nanos() + nanos;
-        while (arrived < MEMBERS && time.step(until)) {}
+        long deadlineNanos = time.nanos() + nanos;
+        while (updatedMembers < MEMBERS && time.step(deadlineNanos)) {}
     }
 
     private static Ring ring() {
@@ -112,7 +113,7 @@ class ThousandMembersTest {
 
     /** By the rings alone, since nothing else counts. */
     @Test
-    void aJoinMovesLittleMoreThanItMust(TestReporter reporter) {
+    void joinMovesAtMostTwiceTheMinimumNumberOfReplicas(TestReporter reporter) {
         Ring before = ring();
         List<Member> members = new ArrayList<>(before.members());
         members.add(Member.of(JOINER));
@@ -120,41 +121,42 @@ class ThousandMembersTest {
 
         List<IncomingReplica> replicas =
                 IncomingReplica.between(before, after).stream()
-                        .filter(arrival -> arrival.place() < N && arrival.formerPlace() >= N)
+                        .filter(replica ->
+                                replica.position() < N && replica.previousPosition() >= N)
                         .toList();
-        int least = N * PARTITIONS / (MEMBERS + 1);
-        reporter.publishEntry("replicas moved", replicas.size() + ", at the least " + least);
-        assertThat(replicas).hasSizeBetween(least, 2 * least);
+        int minMoves = N * PARTITIONS / (MEMBERS + 1);
+        reporter.publishEntry("replicas moved", replicas.size() + ", at the least " + minMoves);
+        assertThat(replicas).hasSizeBetween(minMoves, 2 * minMoves);
     }
 
     @Test
     @Tag("ci")
-    void aChangeIsAgreedOnAndSpreadWithAFewMessagesForEachMember(TestReporter reporter) {
+    void ringChangeReachesAllMembersWithFewMessagesEach(TestReporter reporter) {
         ClusterMetadata initial = ClusterMetadata.initial(ring());
         for (Member member : initial.membership().ring().members()) {
-            places.put(member.id(), new Place(member.id(), initial));
+            nodes.put(member.id(), new LogOnlyNode(member.id(), initial));
         }
-        places.values().forEach(place -> place.metadataLog.start());
+        nodes.values().forEach(node -> node.metadataLog.start());
         runFor(5_000 * MILLIS);
         messages = 0;
         bytes = 0;
         long proposedAt = time.nanos();
         long[] decidedAt = new long[1];
-        Place first = places.firstEntry().getValue();
-        first.metadataLog.propose(
+        LogOnlyNode proposer = nodes.firstEntry().getValue();
+        proposer.metadataLog.propose(
                 new Command.Begin(new RingChange.Join(Member.of(JOINER)), null),
                 5_000 * MILLIS,
-                decision -> {
-                    assertThat(decision).isInstanceOf(ProposalResult.Agreed.class);
+                result -> {
+                    assertThat(result).isInstanceOf(ProposalResult.Committed.class);
                     decidedAt[0] = time.nanos();
                 });
         runFor(10_000 * MILLIS);
 
-        ClusterMetadata known = Objects.requireNonNull(first.metadataLog.state());
-        PendingRingChange undertaking = Objects.requireNonNull(known.membership().undertaking());
-        assertThat(undertaking.step()).isEqualTo(PendingRingChange.Step.BEGIN);
-        assertThat(arrived).as("all have it on their disks").isEqualTo(MEMBERS);
-        int size = MetadataCodec.encode(known).length;
+        ClusterMetadata metadata = Objects.requireNonNull(proposer.metadataLog.state());
+        PendingRingChange change = Objects.requireNonNull(metadata.membership().pendingChange());
+        assertThat(change.step()).isEqualTo(PendingRingChange.Step.BEGIN);
+        assertThat(updatedMembers).as("all have it on their disks").isEqualTo(MEMBERS);
+        int size = MetadataCodec.encode(metadata).length;
         reporter.publishEntry(
                 Map.of(
                         "bytes of the agreed state",
@@ -172,7 +174,7 @@ class ThousandMembersTest {
         assertThat(size).isLessThan(256 << 10);
         assertThat(messages).isLessThan(20L * MEMBERS);
         assertThat(time.nanos() - proposedAt).isLessThan(1_000 * MILLIS);
-        Membership all = known.membership();
-        assertThat(all.advanced().advanced().ring().members()).hasSize(MEMBERS + 1);
+        Membership membership = metadata.membership();
+        assertThat(membership.advance().advance().ring().members()).hasSize(MEMBERS + 1);
     }
 }

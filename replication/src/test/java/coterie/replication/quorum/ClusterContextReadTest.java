@@ -16,7 +16,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.storage.PendingRepairChange;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -35,110 +35,119 @@ import org.junit.jupiter.api.Test;
  */
 class ClusterContextReadTest {
 
-    private static final Siblings SEEN = written(new Actor(7, 1));
-    private static final Siblings HELD = written(new Actor(8, 1));
+    private static final Siblings SEEN_BY_CLIENT = writtenBy(new Actor(7, 1));
+    private static final Siblings ON_PRIMARIES = writtenBy(new Actor(8, 1));
 
-    private final ShardFixture stage = new ShardFixture(6, 64);
-    private final Shard shard = stage.one().shard();
+    private final ShardFixture fixture = new ShardFixture(6, 64);
+    private final Shard shard = fixture.n1().shard();
     private final Key key =
             IntStream.range(0, 10_000)
                     .mapToObj(ShardFixture::key)
-                    .filter(one ->
-                            shard.context().rings().replicas(one, 3).isPrimary(ShardFixture.ONE))
+                    .filter(candidate ->
+                            shard.context()
+                                    .rings()
+                                    .readPreferenceList(candidate, 3)
+                                    .isPrimary(ShardFixture.N1))
                     .findFirst()
                     .orElseThrow();
-    private final PreferenceList list = shard.context().rings().replicas(key, 3);
-    private final List<ReadOutcome> read = new ArrayList<>();
+    private final PreferenceList preferenceList =
+            shard.context().rings().readPreferenceList(key, 3);
+    private final List<ReadOutcome> outcomes = new ArrayList<>();
 
-    private static Siblings written(Actor actor) {
+    private static Siblings writtenBy(Actor actor) {
         Content content = new Content("text/plain", new byte[1]);
         return Siblings.NONE.write(
-                CausalContext.EMPTY, new Sibling(new Dot(actor, actor.birth()), 0, content));
+                CausalContext.EMPTY, new Sibling(new Dot(actor, actor.firstCounter()), 0, content));
     }
 
     @BeforeEach
-    void begin() {
-        stage.distort(_ -> null);
-        stage.one().engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
-        stage.store(stage.one(), key, HELD);
+    void startRead() {
+        fixture.rewriteMessagesFromN2(_ -> null);
+        fixture.n1()
+                .engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+        fixture.store(fixture.n1(), key, ON_PRIMARIES);
         GetRequest request =
                 new GetRequest(
                         key,
-                        SEEN.context(),
+                        SEEN_BY_CLIENT.context(),
                         3,
-                        ReplicaCount.Word.ALL,
+                        ReplicaCount.Symbolic.ALL,
                         Quorum.Kind.SLOPPY,
                         5_000_000_000L);
-        shard.coordinator().get(request, read::add);
-        stage.pass(20);
+        shard.coordinator().get(request, outcomes::add);
+        fixture.advanceMillis(20);
     }
 
     /** The node answers what it was asked last. */
-    private void says(NodeId node, Siblings siblings, boolean verified) {
-        PeerRequest.Read asked = stage.saidTo(node, PeerRequest.Read.class).getLast();
-        shard.take(
+    private void replyFrom(NodeId node, Siblings siblings, boolean verified) {
+        PeerRequest.Read request = fixture.sentTo(node, PeerRequest.Read.class).getLast();
+        shard.receive(
                 node,
                 new PeerReply.ReadReply(
-                        asked.id(),
+                        request.id(),
                         shard.context().epoch(),
-                        new SharedRecord(siblings, 3),
+                        new ReplicatedRecord(siblings, 3),
                         verified));
-        stage.pass(20);
+        fixture.advanceMillis(20);
     }
 
-    private void primariesSay(Siblings siblings) {
-        list.primaries().stream()
-                .filter(node -> !node.equals(ShardFixture.ONE))
-                .forEach(node -> says(node, siblings, true));
+    private void replyFromPrimaries(Siblings siblings) {
+        preferenceList.primaries().stream()
+                .filter(node -> !node.equals(ShardFixture.N1))
+                .forEach(node -> replyFrom(node, siblings, true));
     }
 
-    private void fallbacksSay(Siblings siblings) {
-        list.fallbacks().forEach(node -> says(node, siblings, true));
-    }
-
-    @Test
-    void whatNobodyKnowsIsNotWaitedFor() {
-        primariesSay(HELD);
-        assertThat(stage.count(Event.READ_ASKED_EVERYBODY)).isEqualTo(1);
-        fallbacksSay(Siblings.NONE);
-        primariesSay(HELD);
-        assertThat(read).as("it is read anew").isEmpty();
-
-        primariesSay(HELD);
-
-        assertThat(read).singleElement().isInstanceOf(ReadOutcome.Read.class);
-        assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(HELD);
+    private void replyFromFallbacks(Siblings siblings) {
+        preferenceList.fallbacks().forEach(node -> replyFrom(node, siblings, true));
     }
 
     @Test
-    void whatAFallbackKeepsAsAHintIsWaitedFor() {
-        primariesSay(HELD);
-        fallbacksSay(SEEN);
-        primariesSay(HELD);
-        primariesSay(HELD);
+    void readSucceedsWhenNoMemberHasTheWriteInTheClientContext() {
+        replyFromPrimaries(ON_PRIMARIES);
+        assertThat(fixture.count(Event.READ_QUERIED_ALL_MEMBERS)).isEqualTo(1);
+        replyFromFallbacks(Siblings.NONE);
+        replyFromPrimaries(ON_PRIMARIES);
+        assertThat(outcomes).as("it is read anew").isEmpty();
 
-        assertThat(read).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
+        replyFromPrimaries(ON_PRIMARIES);
+
+        assertThat(outcomes).singleElement().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(((ReadOutcome.Read) outcomes.getFirst()).siblings()).isEqualTo(ON_PRIMARIES);
     }
 
     @Test
-    void thePrimariesAreAskedLastSinceHintsMoveToThem() {
-        primariesSay(HELD);
-        NodeId primary = list.primaries().getLast();
-        int asked = stage.saidTo(primary, PeerRequest.Read.class).size();
-        list.fallbacks().stream().skip(1).forEach(node -> says(node, Siblings.NONE, true));
-        assertThat(stage.saidTo(primary, PeerRequest.Read.class)).hasSize(asked);
+    void readFailsWhenOnlyAHintHasTheWriteInTheClientContext() {
+        replyFromPrimaries(ON_PRIMARIES);
+        replyFromFallbacks(SEEN_BY_CLIENT);
+        replyFromPrimaries(ON_PRIMARIES);
+        replyFromPrimaries(ON_PRIMARIES);
 
-        says(list.fallbacks().getFirst(), Siblings.NONE, true);
-
-        assertThat(stage.saidTo(primary, PeerRequest.Read.class)).hasSize(asked + 1);
+        assertThat(outcomes).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 
     @Test
-    void whoeverIsNotSureOfItselfMayHaveKnownIt() {
-        primariesSay(HELD);
+    void primariesAreQueriedAfterAllOtherMembersHaveReplied() {
+        replyFromPrimaries(ON_PRIMARIES);
+        NodeId primary = preferenceList.primaries().getLast();
+        int requestCount = fixture.sentTo(primary, PeerRequest.Read.class).size();
+        preferenceList.fallbacks().stream()
+                .skip(1)
+                .forEach(node -> replyFrom(node, Siblings.NONE, true));
+        assertThat(fixture.sentTo(primary, PeerRequest.Read.class)).hasSize(requestCount);
 
-        says(list.fallbacks().getFirst(), Siblings.NONE, false);
+        replyFrom(preferenceList.fallbacks().getFirst(), Siblings.NONE, true);
 
-        assertThat(read).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(fixture.sentTo(primary, PeerRequest.Read.class)).hasSize(requestCount + 1);
+    }
+
+    @Test
+    void readFailsWhenAMemberIsUnverified() {
+        replyFromPrimaries(ON_PRIMARIES);
+
+        replyFrom(preferenceList.fallbacks().getFirst(), Siblings.NONE, false);
+
+        assertThat(outcomes).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 }

@@ -24,30 +24,30 @@ import org.junit.jupiter.api.Test;
 /** Reads of large values, which a replica does not send where the coordinator has the same. */
 class DigestReadTest {
     private static final Key KEY = ShardFixture.key(1);
-    private static final Siblings OLD = written(1, 1);
+    private static final Siblings OLD = largeSiblings(1, 1);
 
-    private final ShardFixture stage = new ShardFixture(2, 4);
-    private final List<PeerReply.ReadReply> sent = new ArrayList<>();
+    private final ShardFixture fixture = new ShardFixture(2, 4);
+    private final List<PeerReply.ReadReply> replies = new ArrayList<>();
 
-    private static Siblings written(long counter, int filling) {
-        byte[] bytes = new byte[Replies.DIGESTED_BYTES];
-        bytes[bytes.length - 1] = (byte) filling;
+    private static Siblings largeSiblings(long counter, int lastByte) {
+        byte[] bytes = new byte[ReadReplies.MIN_RECORD_BYTES_FOR_DIGEST];
+        bytes[bytes.length - 1] = (byte) lastByte;
         return Siblings.NONE.write(
                 CausalContext.EMPTY,
                 new Sibling(new Dot(new Actor(7, 1), counter), 0, new Content("a/b", bytes)));
     }
 
-    private ReadOutcome readWhereTheOtherHolds(Siblings other) {
-        stage.distort(message -> {
-            if (message instanceof PeerReply.ReadReply held) {
-                sent.add(held);
+    private ReadOutcome readWithPeerHolding(Siblings peerSiblings) {
+        fixture.rewriteMessagesFromN2(message -> {
+            if (message instanceof PeerReply.ReadReply reply) {
+                replies.add(reply);
             }
             return message;
         });
-        stage.store(stage.one(), KEY, OLD);
-        stage.store(stage.two(), KEY, other);
-        List<ReadOutcome> read = new ArrayList<>();
-        stage.one()
+        fixture.store(fixture.n1(), KEY, OLD);
+        fixture.store(fixture.n2(), KEY, peerSiblings);
+        List<ReadOutcome> outcomes = new ArrayList<>();
+        fixture.n1()
                 .shard()
                 .coordinator()
                 .get(
@@ -55,37 +55,38 @@ class DigestReadTest {
                                 KEY,
                                 null,
                                 2,
-                                ReplicaCount.Word.ALL,
+                                ReplicaCount.Symbolic.ALL,
                                 Quorum.Kind.SLOPPY,
                                 1_000_000_000L),
-                        read::add);
-        stage.pass(100);
-        return read.getFirst();
+                        outcomes::add);
+        fixture.advanceMillis(100);
+        return outcomes.getFirst();
     }
 
     @Test
-    void anEqualReplicaCountsWithoutSendingItsValue() {
-        ReadOutcome.Read read = (ReadOutcome.Read) readWhereTheOtherHolds(OLD);
+    void replicaWithTheSameRecordCountsTowardsTheQuorumWithoutSendingItsValue() {
+        ReadOutcome.Read read = (ReadOutcome.Read) readWithPeerHolding(OLD);
 
         assertThat(read.siblings()).isEqualTo(OLD);
-        assertThat(read.evidence().replicas()).hasSize(2);
-        assertThat(sent)
+        assertThat(read.receipt().replicas()).hasSize(2);
+        assertThat(replies)
                 .singleElement()
                 .matches(reply -> reply.record().siblings().sizeBytes() == 0);
-        assertThat(stage.count(Event.READ_REPAIRED)).isZero();
+        assertThat(fixture.count(Event.READ_REPAIRED)).isZero();
     }
 
     @Test
-    void aNewerOneSendsItWithoutASecondRequest() {
-        Siblings newer = written(2, 1);
+    void newerReplicaSendsItsValueWithoutASecondRequest() {
+        Siblings newer = largeSiblings(2, 1);
 
-        assertThat(((ReadOutcome.Read) readWhereTheOtherHolds(newer)).siblings()).isEqualTo(newer);
-        assertThat(sent).hasSize(1);
+        assertThat(((ReadOutcome.Read) readWithPeerHolding(newer)).siblings()).isEqualTo(newer);
+        assertThat(replies).hasSize(1);
     }
 
     @Test
-    void twoValuesUnderOneDotAreStillFound() {
-        assertThat(readWhereTheOtherHolds(written(1, 2))).isInstanceOf(Failure.QuorumNotMet.class);
-        assertThat(stage.count(Event.REPLICAS_DIVERGED)).isOne();
+    void differentValuesWithTheSameDotAreDetectedAsDivergence() {
+        assertThat(readWithPeerHolding(largeSiblings(1, 2)))
+                .isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(fixture.count(Event.REPLICAS_DIVERGED)).isOne();
     }
 }

@@ -28,37 +28,38 @@ import org.junit.jupiter.api.Test;
 /** What a listing finds where replicas differ. */
 class ListingTest {
 
-    private static final int COPIES = 3;
+    private static final int REPLICA_COUNT = 3;
     private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final List<Key> KEYS =
             IntStream.range(10, 30).mapToObj(ShardFixture::key).toList();
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final ScriptedCluster troupe = settled();
+    private final ScriptedCluster cluster = verifiedCluster();
 
     /** Nodes that have been compared with each other since their disks were empty. */
-    private static ScriptedCluster settled() {
-        ScriptedCluster troupe = new ScriptedCluster(NODES.size(), 4);
+    private static ScriptedCluster verifiedCluster() {
+        ScriptedCluster cluster = new ScriptedCluster(NODES.size(), 4);
         NODES.forEach(node ->
-                troupe.engine(node)
-                        .change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {}));
-        troupe.pass(20);
-        return troupe;
+                cluster.engine(node)
+                        .updatePendingRepairs(
+                                new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {}));
+        cluster.advanceMillis(20);
+        return cluster;
     }
 
-    private static List<Key> listed(
-            ScriptedCluster troupe,
+    private static List<Key> listKeys(
+            ScriptedCluster cluster,
             String node,
             @Nullable ReplicaCount r,
             int limit,
             byte @Nullable [] after) {
         List<ListOutcome> outcomes = new ArrayList<>();
-        troupe.node(node)
+        cluster.node(node)
                 .ordinaryKeys()
                 .list(
                         new ListRequest("b", new byte[0], after, limit, r, TIMEOUT_NANOS),
                         outcomes::add);
-        troupe.pass(1_000);
+        cluster.advanceMillis(1_000);
         assertThat(outcomes).hasSize(1).first().isInstanceOf(ListOutcome.Listed.class);
         ListOutcome.Listed page = (ListOutcome.Listed) outcomes.getFirst();
         List<Key> keys = new ArrayList<>();
@@ -66,7 +67,7 @@ class ListingTest {
         byte[] next = page.next();
         if (next != null) {
             assertThat(page.keys()).hasSize(limit);
-            List<Key> more = listed(troupe, node, r, limit, next);
+            List<Key> more = listKeys(cluster, node, r, limit, next);
             assertThat(more)
                     .as("what follows %s", new String(next, StandardCharsets.UTF_8))
                     .isNotEmpty();
@@ -75,32 +76,34 @@ class ListingTest {
         return keys;
     }
 
-    private List<Key> listed(String node, @Nullable ReplicaCount r) {
-        return listed(troupe, node, r, ListRequest.MAX_LIMIT, null);
+    private List<Key> listKeys(String node, @Nullable ReplicaCount r) {
+        return listKeys(cluster, node, r, ListRequest.MAX_LIMIT, null);
     }
 
     private void store(String... nodes) {
         for (int i = 0; i < KEYS.size(); i++) {
             for (String node : nodes) {
-                troupe.store(node, KEYS.get(i), ShardFixture.written(i + 1), COPIES);
+                cluster.store(
+                        node, KEYS.get(i), ShardFixture.siblingsWithCounter(i + 1), REPLICA_COUNT);
             }
         }
     }
 
     @Test
-    void aQuorumOfReplicasKnowsWhatTheNodeThatIsAskedHasMissed() {
+    void quorumListingIncludesKeysThatTheCoordinatorMissed() {
         store("n2", "n3");
 
-        assertThat(listed("n1", null)).as("what any one replica says").isEmpty();
-        assertThat(listed("n1", ReplicaCount.Word.QUORUM)).isEqualTo(KEYS);
+        assertThat(listKeys("n1", null)).as("what any one replica says").isEmpty();
+        assertThat(listKeys("n1", ReplicaCount.Symbolic.QUORUM)).isEqualTo(KEYS);
     }
 
     /**
-     * @param holders for each key the one node that has missed it, or none
+     * @param missingNodeIndexes for each key the one node that has missed it, or none
      */
-    private record Gaps(List<Integer> holders, int limit, String asked) {
-        static Gaps from(RandomGenerator random) {
-            return new Gaps(
+    private record ListingScenario(
+            List<Integer> missingNodeIndexes, int limit, String coordinator) {
+        static ListingScenario from(RandomGenerator random) {
+            return new ListingScenario(
                     KEYS.stream().map(_ -> random.nextInt(NODES.size() + 1)).toList(),
                     random.nextInt(1, KEYS.size() + 2),
                     NODES.get(random.nextInt(NODES.size())));
@@ -108,121 +111,126 @@ class ListingTest {
     }
 
     @Test
-    void whatAQuorumHasTakenAQuorumListsOnceOnPagesOfAnySize() {
+    void quorumListingReturnsEachQuorumWrittenKeyOnceForAnyPageSize() {
         Property.forAll(
                 60,
-                Gaps::from,
-                gaps -> {
-                    ScriptedCluster cluster = settled();
+                ListingScenario::from,
+                scenario -> {
+                    ScriptedCluster cluster = verifiedCluster();
                     for (int i = 0; i < KEYS.size(); i++) {
                         for (int node = 0; node < NODES.size(); node++) {
-                            if (node != gaps.holders().get(i)) {
+                            if (node != scenario.missingNodeIndexes().get(i)) {
                                 cluster.store(
                                         NODES.get(node),
                                         KEYS.get(i),
-                                        ShardFixture.written(i + 1),
-                                        COPIES);
+                                        ShardFixture.siblingsWithCounter(i + 1),
+                                        REPLICA_COUNT);
                             }
                         }
                     }
                     assertThat(
-                                    listed(
+                                    listKeys(
                                             cluster,
-                                            gaps.asked(),
-                                            ReplicaCount.Word.QUORUM,
-                                            gaps.limit(),
+                                            scenario.coordinator(),
+                                            ReplicaCount.Symbolic.QUORUM,
+                                            scenario.limit(),
                                             null))
                             .isEqualTo(KEYS);
                 });
     }
 
     @Test
-    void aReplicaWhoseDiskWasLostDoesNotCount() {
+    void replicaThatLostItsDiskDoesNotCountTowardsAListingQuorum() {
         store("n1", "n2");
-        troupe.crash("n1");
-        troupe.wipe("n1");
-        troupe.start("n1");
-        troupe.pass(20);
+        cluster.crash("n1");
+        cluster.wipe("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(20);
 
-        assertThat(listed("n1", ReplicaCount.Word.QUORUM)).isEqualTo(KEYS);
+        assertThat(listKeys("n1", ReplicaCount.Symbolic.QUORUM)).isEqualTo(KEYS);
     }
 
-    private void copiesAre(int n) {
+    private void setReplicaCount(int n) {
         BucketProperties properties =
                 new BucketProperties(
                         n,
-                        ReplicaCount.Word.ONE,
-                        ReplicaCount.Word.ONE,
+                        ReplicaCount.Symbolic.ONE,
+                        ReplicaCount.Symbolic.ONE,
                         Quorum.Kind.SLOPPY,
                         BucketProperties.Conflict.SIBLINGS);
-        ClusterMetadata agreed =
+        ClusterMetadata metadata =
                 new ClusterMetadata(
-                        troupe.membership(),
+                        cluster.membership(),
                         new TreeMap<>(),
                         new TreeMap<>(Map.of("b", properties)));
-        NODES.forEach(node -> troupe.node(node).adopt(agreed));
-        troupe.pass(20);
+        NODES.forEach(node -> cluster.node(node).adopt(metadata));
+        cluster.advanceMillis(20);
     }
 
     /** A bucket may wish for more copies than there are members. */
     @Test
-    void aListingThatFailsNamesHowManyReplicasThereAreAndWhichAreMissing() {
-        copiesAre(5);
-        troupe.onArrival((to, message) ->
+    void failedListingReportsTheRequiredCountAndEachReplicaState() {
+        setReplicaCount(5);
+        cluster.setMessageFilter((to, message) ->
                 to.value().equals("n1") || !(message instanceof PeerRequest.ListKeys));
         List<ListOutcome> outcomes = new ArrayList<>();
-        troupe.node("n1")
+        cluster.node("n1")
                 .ordinaryKeys()
                 .list(
                         new ListRequest(
-                                "b", new byte[0], null, 10, ReplicaCount.Word.ALL, TIMEOUT_NANOS),
+                                "b",
+                                new byte[0],
+                                null,
+                                10,
+                                ReplicaCount.Symbolic.ALL,
+                                TIMEOUT_NANOS),
                         outcomes::add);
-        troupe.pass(6_000);
+        cluster.advanceMillis(6_000);
 
         assertThat(outcomes).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
-        Failure.QuorumNotMet missed = (Failure.QuorumNotMet) outcomes.getFirst();
-        assertThat(missed.required()).isEqualTo(3);
-        assertThat(missed.received()).isEqualTo(1);
-        assertThat(missed.replicas())
+        Failure.QuorumNotMet failure = (Failure.QuorumNotMet) outcomes.getFirst();
+        assertThat(failure.required()).isEqualTo(3);
+        assertThat(failure.received()).isEqualTo(1);
+        assertThat(failure.replicas())
                 .extracting(report -> report.replica().node() + " " + report.state())
                 .containsExactlyInAnyOrder("n1 OK", "n2 TIMEOUT", "n3 TIMEOUT");
     }
 
     @Test
-    void aBucketOfOneCopyIsListedByThoseWhoHoldIt() {
-        copiesAre(1);
+    void bucketWithOneReplicaCanBeListedThroughAnyNode() {
+        setReplicaCount(1);
         for (int i = 0; i < KEYS.size(); i++) {
             Key key = KEYS.get(i);
             String holder =
-                    ScriptedCluster.primaries(troupe.membership().ring(), key, 1)
+                    ScriptedCluster.primaries(cluster.membership().ring(), key, 1)
                             .getFirst()
                             .value();
-            troupe.store(holder, key, ShardFixture.written(i + 1), 1);
+            cluster.store(holder, key, ShardFixture.siblingsWithCounter(i + 1), 1);
         }
 
         for (String node : NODES) {
-            assertThat(listed(node, null)).as("asked at %s", node).isEqualTo(KEYS);
+            assertThat(listKeys(node, null)).as("asked at %s", node).isEqualTo(KEYS);
         }
     }
 
     @Test
-    void aReplicaThatIsOverloadedForAMomentIsAskedAgain() {
-        copiesAre(1);
+    void brieflyOverloadedReplicaIsRetried() {
+        setReplicaCount(1);
         store("n1", "n2", "n3");
-        int[] refusals = {0};
-        NODES.forEach(node -> troupe.shard(node).rejectReads(() -> refusals[0]++ % 5 != 4));
+        int[] readAttempts = {0};
+        NODES.forEach(node -> cluster.shard(node).rejectReads(() -> readAttempts[0]++ % 5 != 4));
 
-        assertThat(listed("n1", null)).isEqualTo(KEYS);
-        assertThat(refusals[0]).isGreaterThan(NODES.size());
+        assertThat(listKeys("n1", null)).isEqualTo(KEYS);
+        assertThat(readAttempts[0]).isGreaterThan(NODES.size());
     }
 
     /** One whose disk has failed rejects permanently. */
     @Test
-    void aReplicaThatStaysOverloadedIsPassedOver() {
+    void permanentlyOverloadedReplicaIsSkipped() {
         store("n1", "n2", "n3");
-        troupe.shard("n1").rejectReads(() -> true);
+        cluster.shard("n1").rejectReads(() -> true);
 
-        assertThat(listed("n1", null)).isEqualTo(KEYS);
-        assertThat(listed("n2", ReplicaCount.Word.QUORUM)).isEqualTo(KEYS);
+        assertThat(listKeys("n1", null)).isEqualTo(KEYS);
+        assertThat(listKeys("n2", ReplicaCount.Symbolic.QUORUM)).isEqualTo(KEYS);
     }
 }

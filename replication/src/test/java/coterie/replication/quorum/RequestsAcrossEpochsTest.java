@@ -25,7 +25,7 @@ import coterie.storage.DropRecord;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.StorageEngine;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
@@ -41,34 +41,39 @@ class RequestsAcrossEpochsTest {
 
     private static final NodeId JOINER = new NodeId("n5");
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
-    private static final ReplicaCount ALL = ReplicaCount.Word.ALL;
+    private static final ReplicaCount ALL = ReplicaCount.Symbolic.ALL;
 
-    private final ShardFixture stage = new ShardFixture(4, 32);
-    private final Shard shard = stage.one().shard();
-    private final Membership begun = begun(shard.context().rings().agreed().membership());
-    private final Membership switched = begun.advanced();
-    private final Membership finished = switched.advanced();
+    private final ShardFixture fixture = new ShardFixture(4, 32);
+    private final Shard shard = fixture.n1().shard();
+    private final Membership joinBegun = beginJoin(shard.context().rings().metadata().membership());
+    private final Membership joinSwitched = joinBegun.advance();
+    private final Membership joinFinished = joinSwitched.advance();
     private final Key key = movingKey();
-    private final List<WriteOutcome> written = new ArrayList<>();
-    private final List<ReadOutcome> read = new ArrayList<>();
+    private final List<WriteOutcome> writeOutcomes = new ArrayList<>();
+    private final List<ReadOutcome> readOutcomes = new ArrayList<>();
 
-    private static Membership begun(Membership before) {
-        RingChangeResult verdict = before.propose(new RingChange.Join(Member.of(JOINER)), 3);
-        return ((RingChangeResult.Accepted) verdict).next();
+    private static Membership beginJoin(Membership before) {
+        RingChangeResult result = before.propose(new RingChange.Join(Member.of(JOINER)), 3);
+        return ((RingChangeResult.Accepted) result).newMembership();
     }
 
     /** n1 and n2 are among its primaries before and after, n5 only after. */
     private Key movingKey() {
         return IntStream.range(0, 10_000)
                 .mapToObj(ShardFixture::key)
-                .filter(one -> isMoving(primaries(begun, one), primaries(finished, one)))
+                .filter(candidate ->
+                        isMoving(
+                                primaries(joinBegun, candidate),
+                                primaries(joinFinished, candidate)))
                 .findFirst()
                 .orElseThrow();
     }
 
     private static boolean isMoving(List<NodeId> old, List<NodeId> next) {
-        List<NodeId> both = List.of(ShardFixture.ONE, ShardFixture.TWO);
-        return old.containsAll(both) && next.containsAll(both) && next.contains(JOINER);
+        List<NodeId> stayingPrimaries = List.of(ShardFixture.N1, ShardFixture.N2);
+        return old.containsAll(stayingPrimaries)
+                && next.containsAll(stayingPrimaries)
+                && next.contains(JOINER);
     }
 
     private static List<NodeId> primaries(Membership membership, Key key) {
@@ -78,15 +83,15 @@ class RequestsAcrossEpochsTest {
                 .primaries();
     }
 
-    private NodeId leaver() {
-        List<NodeId> old = new ArrayList<>(primaries(begun, key));
-        old.removeAll(primaries(finished, key));
+    private NodeId outgoingPrimary() {
+        List<NodeId> old = new ArrayList<>(primaries(joinBegun, key));
+        old.removeAll(primaries(joinFinished, key));
         return old.getFirst();
     }
 
     private void adopt(Membership membership) {
         shard.adopt(new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>()));
-        stage.pass(20);
+        fixture.advanceMillis(20);
     }
 
     private void put() {
@@ -100,177 +105,188 @@ class RequestsAcrossEpochsTest {
                                 ALL,
                                 Quorum.Kind.STRICT,
                                 TIMEOUT_NANOS),
-                        written::add);
-        stage.pass(20);
+                        writeOutcomes::add);
+        fixture.advanceMillis(20);
     }
 
     private void get() {
         GetRequest request = new GetRequest(key, null, 3, ALL, Quorum.Kind.STRICT, TIMEOUT_NANOS);
-        shard.coordinator().get(request, read::add);
-        stage.pass(20);
+        shard.coordinator().get(request, readOutcomes::add);
+        fixture.advanceMillis(20);
     }
 
-    private List<WriteRequest.Replicate> sentTo(NodeId node) {
-        return stage.saidTo(node, WriteRequest.Replicate.class);
+    private List<WriteRequest.Replicate> writesSentTo(NodeId node) {
+        return fixture.sentTo(node, WriteRequest.Replicate.class);
     }
 
-    private void acknowledges(NodeId node) {
-        long id = sentTo(node).getLast().id();
-        shard.take(node, new PeerReply.Stored(id, shard.context().epoch()));
-        stage.pass(20);
+    private void acknowledgeFrom(NodeId node) {
+        long id = writesSentTo(node).getLast().id();
+        shard.receive(node, new PeerReply.Stored(id, shard.context().epoch()));
+        fixture.advanceMillis(20);
     }
 
     @Test
-    void aWriteNeedsItsQuorumByTheNewRingAsWellOnceThatHasBegun() {
+    void writeNeedsAQuorumInBothRingsOnceTheChangeBegins() {
         put();
-        adopt(begun);
-        acknowledges(leaver());
-        assertThat(written).as("all of the old ring hold it").isEmpty();
-        assertThat(sentTo(JOINER).getLast().record().siblings())
+        adopt(joinBegun);
+        acknowledgeFrom(outgoingPrimary());
+        assertThat(writeOutcomes).as("all of the old ring hold it").isEmpty();
+        assertThat(writesSentTo(JOINER).getLast().record().siblings())
                 .as("the same object, with the same dot")
-                .isEqualTo(sentTo(leaver()).getLast().record().siblings());
+                .isEqualTo(writesSentTo(outgoingPrimary()).getLast().record().siblings());
 
-        acknowledges(JOINER);
+        acknowledgeFrom(JOINER);
 
-        assertThat(written).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
+        assertThat(writeOutcomes).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
     }
 
     /** The coordinator's copy may be gone by then: a fallback removes a hint that it delivered. */
     @Test
     void aWriteIsStoredAtItsCoordinatorAgainWhenTheRingChanges() {
-        StorageEngine engine = stage.one().engine();
-        List<RecordLookup> held = new ArrayList<>();
+        StorageEngine engine = fixture.n1().engine();
+        List<RecordLookup> lookups = new ArrayList<>();
         put();
-        engine.read(key, held::add);
+        engine.read(key, lookups::add);
         engine.update(
                 key,
                 new DropRecord(
-                        ExpectedVersion.of(key, ((RecordLookup.Found) held.getFirst()).record())),
+                        ExpectedVersion.of(
+                                key, ((RecordLookup.Found) lookups.getFirst()).record())),
                 _ -> {});
-        stage.pass(20);
-        engine.read(key, held::add);
+        fixture.advanceMillis(20);
+        engine.read(key, lookups::add);
 
-        adopt(begun);
+        adopt(joinBegun);
 
-        engine.read(key, held::add);
-        assertThat(held)
-                .extracting(one -> one instanceof RecordLookup.Found)
+        engine.read(key, lookups::add);
+        assertThat(lookups)
+                .extracting(lookup -> lookup instanceof RecordLookup.Found)
                 .containsExactly(true, false, true);
     }
 
     @Test
-    void aWriteNeedsTheNewRingAloneOnceTheChangeIsFinished() {
+    void writeNeedsOnlyTheNewRingOnceTheChangeFinishes() {
         put();
-        adopt(begun);
-        adopt(switched);
-        adopt(finished);
-        assertThat(written).isEmpty();
+        adopt(joinBegun);
+        adopt(joinSwitched);
+        adopt(joinFinished);
+        assertThat(writeOutcomes).isEmpty();
 
-        acknowledges(JOINER);
+        acknowledgeFrom(JOINER);
 
-        assertThat(written).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
+        assertThat(writeOutcomes).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
     }
 
     @Test
-    void aWriteThatIsRejectedForItsEpochIsSentAgainAsItIsOnceTheRingHasCome() {
+    void writeRejectedForItsEpochIsResentUnchangedAfterTheRingArrives() {
         put();
-        WriteRequest.Replicate first = sentTo(leaver()).getLast();
-        shard.take(
-                leaver(), new PeerReply.Refused(first.id(), switched.epoch(), Reason.OTHER_EPOCH));
-        stage.pass(20);
-        assertThat(written).as("it is not lost").isEmpty();
-        assertThat(sentTo(leaver())).hasSize(1);
+        WriteRequest.Replicate first = writesSentTo(outgoingPrimary()).getLast();
+        shard.receive(
+                outgoingPrimary(),
+                new PeerReply.Refused(first.id(), joinSwitched.epoch(), Reason.OTHER_EPOCH));
+        fixture.advanceMillis(20);
+        assertThat(writeOutcomes).as("it is not lost").isEmpty();
+        assertThat(writesSentTo(outgoingPrimary())).hasSize(1);
 
-        adopt(begun);
-        adopt(switched);
+        adopt(joinBegun);
+        adopt(joinSwitched);
 
-        assertThat(sentTo(leaver()).getLast().record().siblings())
+        assertThat(writesSentTo(outgoingPrimary()).getLast().record().siblings())
                 .isEqualTo(first.record().siblings());
-        acknowledges(leaver());
-        acknowledges(JOINER);
-        assertThat(written).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
+        acknowledgeFrom(outgoingPrimary());
+        acknowledgeFrom(JOINER);
+        assertThat(writeOutcomes).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
     }
 
     @Test
-    void aWriteThatIsRejectedForARingThatHasComeMeanwhileIsSentAgainAtOnce() {
+    void writeRejectedForAnAlreadyAdoptedRingIsResentImmediately() {
         put();
-        WriteRequest.Replicate first = sentTo(leaver()).getLast();
-        adopt(begun);
-        shard.take(leaver(), new PeerReply.Refused(first.id(), begun.epoch(), Reason.OTHER_EPOCH));
-        stage.pass(20);
+        WriteRequest.Replicate first = writesSentTo(outgoingPrimary()).getLast();
+        adopt(joinBegun);
+        shard.receive(
+                outgoingPrimary(),
+                new PeerReply.Refused(first.id(), joinBegun.epoch(), Reason.OTHER_EPOCH));
+        fixture.advanceMillis(20);
 
-        assertThat(sentTo(leaver())).hasSize(2);
+        assertThat(writesSentTo(outgoingPrimary())).hasSize(2);
     }
 
     @Test
-    void aReadGoesByTheNewRingOnceThatIsInForce() {
-        stage.one().engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
-        stage.two().engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
-        adopt(begun);
+    void readUsesTheNewRingAfterTheSwitch() {
+        fixture.n1()
+                .engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+        fixture.n2()
+                .engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+        adopt(joinBegun);
         get();
-        assertThat(asked(leaver())).hasSize(1);
-        assertThat(asked(JOINER)).isEmpty();
+        assertThat(readsSentTo(outgoingPrimary())).hasSize(1);
+        assertThat(readsSentTo(JOINER)).isEmpty();
 
-        adopt(switched);
-        assertThat(asked(JOINER)).hasSize(1);
-        shard.take(
+        adopt(joinSwitched);
+        assertThat(readsSentTo(JOINER)).hasSize(1);
+        shard.receive(
                 JOINER,
                 new PeerReply.ReadReply(
-                        asked(JOINER).getLast().id(),
-                        switched.epoch(),
-                        new SharedRecord(Siblings.NONE, 0),
+                        readsSentTo(JOINER).getLast().id(),
+                        joinSwitched.epoch(),
+                        new ReplicatedRecord(Siblings.NONE, 0),
                         true));
-        stage.pass(20);
+        fixture.advanceMillis(20);
 
-        assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
-        assertThat(((ReadOutcome.Read) read.getFirst()).evidence().epoch())
-                .isEqualTo(switched.epoch());
+        assertThat(readOutcomes).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(((ReadOutcome.Read) readOutcomes.getFirst()).receipt().epoch())
+                .isEqualTo(joinSwitched.epoch());
     }
 
     /** n1 and n2 have started empty, so only the joiner's answer counts. */
-    private void readFromTheJoinerAlone(Siblings held) {
-        adopt(begun);
-        adopt(switched);
+    private void readFromJoinerOnly(Siblings siblings) {
+        adopt(joinBegun);
+        adopt(joinSwitched);
         GetRequest request =
                 new GetRequest(
-                        key, null, 3, ReplicaCount.Word.ONE, Quorum.Kind.STRICT, TIMEOUT_NANOS);
-        shard.coordinator().get(request, read::add);
-        stage.pass(100);
-        long id = asked(JOINER).getLast().id();
-        shard.take(
+                        key, null, 3, ReplicaCount.Symbolic.ONE, Quorum.Kind.STRICT, TIMEOUT_NANOS);
+        shard.coordinator().get(request, readOutcomes::add);
+        fixture.advanceMillis(100);
+        long id = readsSentTo(JOINER).getLast().id();
+        shard.receive(
                 JOINER,
-                new PeerReply.ReadReply(id, switched.epoch(), new SharedRecord(held, 3), true));
+                new PeerReply.ReadReply(
+                        id, joinSwitched.epoch(), new ReplicatedRecord(siblings, 3), true));
     }
 
     @Test
-    void aStrictReadOfOneShowsNothingThatWouldGoWithACancelledJoiner() {
-        readFromTheJoinerAlone(ShardFixture.written(1));
-        assertThat(read).as("the joiner alone holds it").isEmpty();
+    void strictReadWritesBackAValueThatOnlyTheJoinerHolds() {
+        readFromJoinerOnly(ShardFixture.siblingsWithCounter(1));
+        assertThat(readOutcomes).as("the joiner alone holds it").isEmpty();
 
-        stage.pass(20);
+        fixture.advanceMillis(20);
 
-        assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
-        assertThat(sentTo(leaver()).getLast().record().siblings())
-                .isEqualTo(ShardFixture.written(1));
+        assertThat(readOutcomes).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(writesSentTo(outgoingPrimary()).getLast().record().siblings())
+                .isEqualTo(ShardFixture.siblingsWithCounter(1));
     }
 
     @Test
-    void aJoinerThatHoldsNothingIsBelievedAtOnce() {
-        readFromTheJoinerAlone(Siblings.NONE);
+    void emptyReplyFromTheJoinerNeedsNoWriteBack() {
+        readFromJoinerOnly(Siblings.NONE);
 
-        assertThat(sentTo(leaver())).isEmpty();
-        assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(writesSentTo(outgoingPrimary())).isEmpty();
+        assertThat(readOutcomes).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
     }
 
-    private List<PeerRequest.Read> asked(NodeId node) {
-        return stage.saidTo(node, PeerRequest.Read.class);
+    private List<PeerRequest.Read> readsSentTo(NodeId node) {
+        return fixture.sentTo(node, PeerRequest.Read.class);
     }
 
     @Test
-    void aWriteOfAClusterThatIsSmallerThanNAsksForAllTheSame() {
-        ShardFixture small = new ShardFixture(2, 8);
+    void writeKeepsTheBucketReplicaCountInASmallerCluster() {
+        ShardFixture twoNodes = new ShardFixture(2, 8);
         List<WriteOutcome> outcomes = new ArrayList<>();
-        small.one()
+        twoNodes.n1()
                 .shard()
                 .coordinator()
                 .put(
@@ -283,12 +299,12 @@ class RequestsAcrossEpochsTest {
                                 null,
                                 TIMEOUT_NANOS),
                         outcomes::add);
-        small.pass(100);
+        twoNodes.advanceMillis(100);
 
         assertThat(outcomes).first().isInstanceOf(WriteOutcome.Written.class);
-        assertThat(small.said(ShardFixture.ONE, WriteRequest.Replicate.class))
+        assertThat(twoNodes.sentBy(ShardFixture.N1, WriteRequest.Replicate.class))
                 .first()
-                .extracting(replicate -> replicate.record().copies())
+                .extracting(replicate -> replicate.record().replicaCount())
                 .as("the default n, so that a third member comes to hold it")
                 .isEqualTo(3);
     }

@@ -26,38 +26,40 @@ class RoundTest {
     private static final Target D_FOR_B = new Target(D, B);
 
     /** Who of three primaries must answer. Where the quorum is sloppy, d may stand in for one. */
-    private static Round ofThree(int required, Quorum.Kind kind) {
+    private static Round roundWithThreePrimaries(int required, Quorum.Kind kind) {
         Quorum quorum = new Quorum(3, required, kind);
         List<NodeId> fallbacks = quorum.isSloppy() ? List.of(D) : List.of();
         return new Round(List.of(new ReplicaSet(quorum, List.of(A, B, C), fallbacks)));
     }
 
     private static Round strict(int required) {
-        return ofThree(required, Quorum.Kind.STRICT);
+        return roundWithThreePrimaries(required, Quorum.Kind.STRICT);
     }
 
     private static Round sloppy(int required) {
-        return ofThree(required, Quorum.Kind.SLOPPY);
+        return roundWithThreePrimaries(required, Quorum.Kind.SLOPPY);
     }
 
-    private static Round heard(Round round, NodeId node, ReplicaState state) {
-        return round.with(Target.primary(node), state);
+    private static Round withPrimaryState(Round round, NodeId node, ReplicaState state) {
+        return round.withState(Target.primary(node), state);
     }
 
     /** What some of nine nodes answer, those of two rings and strangers among them. */
-    private record Story(ReplicaSet one, ReplicaSet other, List<Answer> answers) {
+    private record QuorumScenario(
+            ReplicaSet firstSet, ReplicaSet secondSet, List<NodeResponse> responses) {
 
-        record Answer(int node, boolean counts) {}
+        record NodeResponse(int node, boolean isSuccess) {}
 
-        static Story from(SplittableGenerator random) {
-            List<Answer> answers = new ArrayList<>();
+        static QuorumScenario from(SplittableGenerator random) {
+            List<NodeResponse> responses = new ArrayList<>();
             for (int i = random.nextInt(25); i > 0; i--) {
-                answers.add(new Answer(random.nextInt(11), random.nextBoolean()));
+                responses.add(new NodeResponse(random.nextInt(11), random.nextBoolean()));
             }
-            return new Story(set(random), set(random), answers);
+            return new QuorumScenario(
+                    randomReplicaSet(random), randomReplicaSet(random), responses);
         }
 
-        private static ReplicaSet set(SplittableGenerator random) {
+        private static ReplicaSet randomReplicaSet(SplittableGenerator random) {
             List<NodeId> shuffled = new ArrayList<>();
             for (int i = 0; i < 9; i++) {
                 shuffled.add(random.nextInt(i + 1), new NodeId("n" + i));
@@ -69,63 +71,70 @@ class RoundTest {
     }
 
     @Test
-    void agreesWithAnOracleThatTriesEveryFuture() {
+    void progressMatchesAnOracleThatEnumeratesAllRemainingResponses() {
         Property.forAll(
                 5_000,
-                Story::from,
-                story -> {
-                    Round one = new Round(List.of(story.one()));
-                    Round joint = new Round(List.of(story.one(), story.other()));
-                    Map<NodeId, Boolean> heard = new TreeMap<>();
-                    for (Story.Answer answer : story.answers()) {
-                        NodeId node = new NodeId("n" + answer.node());
+                QuorumScenario::from,
+                scenario -> {
+                    Round singleRing = new Round(List.of(scenario.firstSet()));
+                    Round joint = new Round(List.of(scenario.firstSet(), scenario.secondSet()));
+                    Map<NodeId, Boolean> successByNode = new TreeMap<>();
+                    for (QuorumScenario.NodeResponse response : scenario.responses()) {
+                        NodeId node = new NodeId("n" + response.node());
                         ReplicaState state =
-                                answer.counts() ? ReplicaState.OK : ReplicaState.FAILED;
-                        heard.put(node, answer.counts());
-                        one = heard(one, node, state);
-                        joint = heard(joint, node, state);
-                        QuorumProgress first = oracle(story.one(), heard);
-                        assertThat(one.progress()).isEqualTo(first);
+                                response.isSuccess() ? ReplicaState.OK : ReplicaState.FAILED;
+                        successByNode.put(node, response.isSuccess());
+                        singleRing = withPrimaryState(singleRing, node, state);
+                        joint = withPrimaryState(joint, node, state);
+                        QuorumProgress first = oracle(scenario.firstSet(), successByNode);
+                        assertThat(singleRing.progress()).isEqualTo(first);
                         assertThat(joint.progress())
-                                .isEqualTo(both(first, oracle(story.other(), heard)));
+                                .isEqualTo(
+                                        combine(
+                                                first,
+                                                oracle(scenario.secondSet(), successByNode)));
                     }
                 });
     }
 
-    private static QuorumProgress oracle(ReplicaSet set, Map<NodeId, Boolean> heard) {
-        boolean someFutureMeets = false;
-        boolean everyFutureMeets = true;
-        long open = set.primaries().stream().filter(node -> !heard.containsKey(node)).count();
-        long now = set.primaries().stream().filter(node -> heard.getOrDefault(node, false)).count();
-        for (int future = 0; future < 1 << open; future++) {
-            boolean meets = now + Integer.bitCount(future) >= set.quorum().required();
-            someFutureMeets |= meets;
-            everyFutureMeets &= meets;
+    private static QuorumProgress oracle(ReplicaSet set, Map<NodeId, Boolean> successByNode) {
+        boolean canBeMet = false;
+        boolean isAlwaysMet = true;
+        long pending =
+                set.primaries().stream().filter(node -> !successByNode.containsKey(node)).count();
+        long successes =
+                set.primaries().stream()
+                        .filter(node -> successByNode.getOrDefault(node, false))
+                        .count();
+        for (int successMask = 0; successMask < 1 << pending; successMask++) {
+            boolean meets = successes + Integer.bitCount(successMask) >= set.quorum().required();
+            canBeMet |= meets;
+            isAlwaysMet &= meets;
         }
-        return everyFutureMeets
+        return isAlwaysMet
                 ? QuorumProgress.MET
-                : someFutureMeets ? QuorumProgress.PENDING : QuorumProgress.IMPOSSIBLE;
+                : canBeMet ? QuorumProgress.PENDING : QuorumProgress.IMPOSSIBLE;
     }
 
-    private static QuorumProgress both(QuorumProgress one, QuorumProgress other) {
-        if (one == QuorumProgress.IMPOSSIBLE || other == QuorumProgress.IMPOSSIBLE) {
+    private static QuorumProgress combine(QuorumProgress first, QuorumProgress second) {
+        if (first == QuorumProgress.IMPOSSIBLE || second == QuorumProgress.IMPOSSIBLE) {
             return QuorumProgress.IMPOSSIBLE;
         }
-        return one == QuorumProgress.MET ? other : one;
+        return first == QuorumProgress.MET ? second : first;
     }
 
     @Test
-    void ofTwoRingsItTellsOfTheOneThatLacksAnswers() {
-        Quorum two = new Quorum(2, 2, Quorum.Kind.STRICT);
+    void jointFailureReportsTheRingThatLacksItsQuorum() {
+        Quorum twoOfTwo = new Quorum(2, 2, Quorum.Kind.STRICT);
         Round round =
                 new Round(
                         List.of(
-                                new ReplicaSet(two, List.of(A, B), List.of()),
-                                new ReplicaSet(two, List.of(B, C), List.of())));
-        round = heard(heard(round, A, ReplicaState.OK), B, ReplicaState.OK);
-        round = heard(round, C, ReplicaState.FAILED);
+                                new ReplicaSet(twoOfTwo, List.of(A, B), List.of()),
+                                new ReplicaSet(twoOfTwo, List.of(B, C), List.of())));
+        round = withPrimaryState(withPrimaryState(round, A, ReplicaState.OK), B, ReplicaState.OK);
+        round = withPrimaryState(round, C, ReplicaState.FAILED);
 
-        Failure.QuorumNotMet failure = round.notMet(Failure.Outcome.UNKNOWN);
+        Failure.QuorumNotMet failure = round.quorumNotMet(Failure.Outcome.UNKNOWN);
 
         assertThat(failure.required()).isEqualTo(2);
         assertThat(failure.received()).isEqualTo(1);
@@ -133,11 +142,11 @@ class RoundTest {
     }
 
     @Test
-    void aFailureTellsWhatBecameOfEachPrimaryAndNamesTheFallbackThatDidAnswer() {
-        Round round = sloppy(3).with(D_FOR_B, ReplicaState.OK);
-        round = heard(round, C, ReplicaState.UNREACHABLE);
+    void failureReportsEachPrimaryOrTheFallbackThatRespondedForIt() {
+        Round round = sloppy(3).withState(D_FOR_B, ReplicaState.OK);
+        round = withPrimaryState(round, C, ReplicaState.UNREACHABLE);
 
-        Failure.QuorumNotMet failure = round.notMet(Failure.Outcome.UNKNOWN);
+        Failure.QuorumNotMet failure = round.quorumNotMet(Failure.Outcome.UNKNOWN);
 
         assertThat(failure.required()).isEqualTo(3);
         assertThat(failure.received()).isEqualTo(1);
@@ -149,60 +158,69 @@ class RoundTest {
     }
 
     @Test
-    void whoIsSilentMayAnswerYetThoughOthersAreAskedInItsPlace() {
-        Round round = heard(heard(sloppy(2), A, ReplicaState.OK), B, ReplicaState.PENDING);
-        assertThat(round.expected()).isEqualTo(2);
+    void timedOutPrimaryGetsAFallbackButItsLateResponseStillCounts() {
+        Round round =
+                withPrimaryState(
+                        withPrimaryState(sloppy(2), A, ReplicaState.OK), B, ReplicaState.PENDING);
+        assertThat(round.receivedOrPendingCount()).isEqualTo(2);
 
-        Round late = round.late();
-        assertThat(late.expected()).isEqualTo(1);
-        assertThat(late.deserted()).containsExactly(B, C);
-        assertThat(late.standInFor(B, _ -> true)).isEqualTo(D_FOR_B);
-        assertThat(late.progress()).isEqualTo(QuorumProgress.PENDING);
+        Round timedOut = round.markPendingTimedOut();
+        assertThat(timedOut.receivedOrPendingCount()).isEqualTo(1);
+        assertThat(timedOut.primariesNeedingFallback()).containsExactly(B, C);
+        assertThat(timedOut.nextFallbackFor(B, _ -> true)).isEqualTo(D_FOR_B);
+        assertThat(timedOut.progress()).isEqualTo(QuorumProgress.PENDING);
 
-        assertThat(heard(late, B, ReplicaState.OK).progress()).isEqualTo(QuorumProgress.MET);
-        assertThat(late.with(D_FOR_B, ReplicaState.OK).progress()).isEqualTo(QuorumProgress.MET);
+        assertThat(withPrimaryState(timedOut, B, ReplicaState.OK).progress())
+                .isEqualTo(QuorumProgress.MET);
+        assertThat(timedOut.withState(D_FOR_B, ReplicaState.OK).progress())
+                .isEqualTo(QuorumProgress.MET);
     }
 
     @Test
-    void aPlaceCountsOnceInTheOrderOfArrival() {
-        Round round = sloppy(3).with(D_FOR_B, ReplicaState.OK);
-        round = heard(heard(round, B, ReplicaState.OK), A, ReplicaState.OK);
+    void primaryAndItsFallbackCountOnceAndTheFirstResponseWins() {
+        Round round = sloppy(3).withState(D_FOR_B, ReplicaState.OK);
+        round = withPrimaryState(withPrimaryState(round, B, ReplicaState.OK), A, ReplicaState.OK);
 
         assertThat(round.progress()).isEqualTo(QuorumProgress.PENDING);
-        assertThat(round.counted()).containsExactly(D_FOR_B, Target.primary(A));
+        assertThat(round.countedTargets()).containsExactly(D_FOR_B, Target.primary(A));
     }
 
     @Test
-    void aFallbackStandsInOnceAndNeverInAStrictQuorum() {
-        assertThat(strict(2).standInFor(B, _ -> true)).isNull();
-        assertThat(sloppy(2).standInFor(B, node -> !node.equals(D))).isNull();
-        assertThat(sloppy(2).with(D_FOR_B, ReplicaState.FAILED).standInFor(C, _ -> true)).isNull();
+    void fallbackIsUsedAtMostOnceAndNeverInAStrictQuorum() {
+        assertThat(strict(2).nextFallbackFor(B, _ -> true)).isNull();
+        assertThat(sloppy(2).nextFallbackFor(B, node -> !node.equals(D))).isNull();
+        assertThat(sloppy(2).withState(D_FOR_B, ReplicaState.FAILED).nextFallbackFor(C, _ -> true))
+                .isNull();
     }
 
     @Test
-    void anUnverifiedAnswerNeverCountsInAStrictQuorum() {
-        Round round = heard(strict(2), A, ReplicaState.UNVERIFIED);
+    void unverifiedResponseNeverCountsInAStrictQuorum() {
+        Round round = withPrimaryState(strict(2), A, ReplicaState.UNVERIFIED);
         assertThat(round.progress()).isEqualTo(QuorumProgress.PENDING);
-        assertThat(heard(round, B, ReplicaState.UNVERIFIED).progress())
+        assertThat(withPrimaryState(round, B, ReplicaState.UNVERIFIED).progress())
                 .isEqualTo(QuorumProgress.IMPOSSIBLE);
     }
 
     @Test
-    void inASloppyQuorumItCountsWhereNoBetterAnswerCanCome() {
-        Round round = heard(heard(sloppy(2), A, ReplicaState.UNVERIFIED), B, ReplicaState.OK);
+    void unverifiedResponseCountsInASloppyQuorumOnlyAsALastResort() {
+        Round round =
+                withPrimaryState(
+                        withPrimaryState(sloppy(2), A, ReplicaState.UNVERIFIED),
+                        B,
+                        ReplicaState.OK);
         assertThat(round.progress()).isEqualTo(QuorumProgress.PENDING);
 
-        Round failed = heard(round, C, ReplicaState.FAILED);
+        Round failed = withPrimaryState(round, C, ReplicaState.FAILED);
         assertThat(failed.progress()).isEqualTo(QuorumProgress.MET);
-        assertThat(failed.counted()).containsExactly(Target.primary(B), Target.primary(A));
-        assertThat(heard(round, C, ReplicaState.OK).counted())
+        assertThat(failed.countedTargets()).containsExactly(Target.primary(B), Target.primary(A));
+        assertThat(withPrimaryState(round, C, ReplicaState.OK).countedTargets())
                 .containsExactly(Target.primary(B), Target.primary(C));
     }
 
     @Test
-    void needsExactlyNPrimaries() {
-        Quorum three = new Quorum(3, 2, Quorum.Kind.STRICT);
+    void replicaSetRequiresExactlyNPrimaries() {
+        Quorum twoOfThree = new Quorum(3, 2, Quorum.Kind.STRICT);
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new ReplicaSet(three, List.of(A, B), List.of()));
+                .isThrownBy(() -> new ReplicaSet(twoOfThree, List.of(A, B), List.of()));
     }
 }

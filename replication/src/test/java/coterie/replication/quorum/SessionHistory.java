@@ -16,14 +16,14 @@ public final class SessionHistory {
         private final int key;
         private final int number;
         private final boolean isDelete;
-        private final Map<Integer, Integer> past;
+        private final Map<Integer, Integer> dependencies;
         private boolean isAcknowledged;
 
-        private Write(int key, int number, boolean isDelete, Map<Integer, Integer> past) {
+        private Write(int key, int number, boolean isDelete, Map<Integer, Integer> dependencies) {
             this.key = key;
             this.number = number;
             this.isDelete = isDelete;
-            this.past = Map.copyOf(past);
+            this.dependencies = Map.copyOf(dependencies);
         }
 
         /** Its value. */
@@ -33,28 +33,29 @@ public final class SessionHistory {
     }
 
     private final List<Write> writes = new ArrayList<>();
-    private final Map<Integer, Map<Integer, Integer>> known = new HashMap<>();
+    private final Map<Integer, Map<Integer, Integer>> observedBySession = new HashMap<>();
     private final List<String> violations = new ArrayList<>();
-    private int judged;
+    private int checkedReads;
 
-    private Map<Integer, Integer> knownTo(int session) {
-        return known.computeIfAbsent(session, _ -> new HashMap<>());
+    private Map<Integer, Integer> observedBy(int session) {
+        return observedBySession.computeIfAbsent(session, _ -> new HashMap<>());
     }
 
     /** Begins a write of a key that only this session writes. */
-    public Write write(int session, int key, boolean isDelete) {
-        writes.add(new Write(key, writes.size() + 1, isDelete, knownTo(session)));
+    public Write beginWrite(int session, int key, boolean isDelete) {
+        writes.add(new Write(key, writes.size() + 1, isDelete, observedBy(session)));
         return writes.getLast();
     }
 
-    public void acknowledged(int session, Write write) {
+    public void recordAcknowledgement(int session, Write write) {
         write.isAcknowledged = true;
-        learn(session, write);
+        observe(session, write);
     }
 
-    private void learn(int session, Write write) {
-        write.past.forEach((key, number) -> knownTo(session).merge(key, number, Math::max));
-        knownTo(session).merge(write.key, write.number, Math::max);
+    private void observe(int session, Write write) {
+        write.dependencies.forEach(
+                (key, number) -> observedBy(session).merge(key, number, Math::max));
+        observedBy(session).merge(write.key, write.number, Math::max);
     }
 
     /**
@@ -63,25 +64,25 @@ public final class SessionHistory {
      *
      * @param newest the highest value among the siblings, or 0 where there is none
      */
-    public void read(int session, int key, int newest) {
-        int least = knownTo(session).getOrDefault(key, 0);
-        if (least == 0 && newest == 0) {
+    public void checkRead(int session, int key, int newest) {
+        int minimumExpected = observedBy(session).getOrDefault(key, 0);
+        if (minimumExpected == 0 && newest == 0) {
             return;
         }
-        judged++;
+        checkedReads++;
         writes.stream()
-                .filter(one ->
-                        one.key == key && (newest == 0 ? one.isDelete : one.number == newest))
-                .filter(one -> one.number >= least || !one.isAcknowledged)
+                .filter(write ->
+                        write.key == key && (newest == 0 ? write.isDelete : write.number == newest))
+                .filter(write -> write.number >= minimumExpected || !write.isAcknowledged)
                 .findFirst()
                 .ifPresentOrElse(
-                        one -> learn(session, one),
+                        write -> observe(session, write),
                         () ->
                                 violations.add(
                                         "session "
                                                 + session
                                                 + " knew write "
-                                                + least
+                                                + minimumExpected
                                                 + " of key "
                                                 + key
                                                 + ", and read "
@@ -89,8 +90,8 @@ public final class SessionHistory {
     }
 
     /** How many reads had something to show. */
-    public int judged() {
-        return judged;
+    public int checkedReads() {
+        return checkedReads;
     }
 
     public List<String> violations() {

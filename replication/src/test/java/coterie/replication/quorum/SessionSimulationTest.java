@@ -14,48 +14,52 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SessionSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 20);
-    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(300);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(300);
     private static final int LONG_SEEDS = 3_000;
 
     private static void run(Seeds seeds) {
-        long judged = 0;
+        long checkedReads = 0;
         for (long seed : seeds) {
-            SessionHistory history = new SessionWorld(seed, SessionWorld.Mistake.NONE).run();
+            SessionHistory history =
+                    new SessionSimulation(seed, SessionSimulation.InjectedFault.NONE).run();
 
             assertThat(history.violations()).as("seed %d", seed).isEmpty();
-            judged += history.judged();
+            checkedReads += history.checkedReads();
         }
-        assertThat(judged).isGreaterThan(30 * seeds.count());
+        assertThat(checkedReads).isGreaterThan(30 * seeds.count());
     }
 
     @Test
-    void noSessionGoesBack() {
+    void sessionGuaranteesHold() {
         run(SEEDS);
     }
 
     @Test
     @Tag("ci")
-    void noSessionOfTheRemainingSeedsGoesBack() {
+    void sessionGuaranteesHoldForCiSeeds() {
         run(CI_SEEDS);
     }
 
     @Test
     @Tag("long")
     @Tag("ordinary-seeds")
-    void noSessionOfManySeedsGoesBack() {
-        run(Seeds.ofLongRun(LONG_SEEDS));
+    void sessionGuaranteesHoldForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
 
     @ParameterizedTest
-    @EnumSource(value = SessionWorld.Mistake.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @EnumSource(
+            value = SessionSimulation.InjectedFault.class,
+            mode = EnumSource.Mode.EXCLUDE,
+            names = "NONE")
     @Tag("ci")
-    void aMistakeIsFound(SessionWorld.Mistake mistake) {
-        OptionalLong red =
+    void checkerDetectsEachInjectedFault(SessionSimulation.InjectedFault fault) {
+        OptionalLong failingSeed =
                 LongStream.rangeClosed(1, LONG_SEEDS)
                         .filter(seed ->
-                                !new SessionWorld(seed, mistake).run().violations().isEmpty())
+                                !new SessionSimulation(seed, fault).run().violations().isEmpty())
                         .findFirst();
 
-        assertThat(red).isPresent();
+        assertThat(failingSeed).isPresent();
     }
 }

@@ -41,43 +41,44 @@ class SessionTest {
     private static final Key KEY = Key.of("b", new byte[] {'k'});
     private static final long TIMEOUT_NANOS = 200_000_000;
 
-    private final ScriptedCluster troupe = new ScriptedCluster(5, 4);
-    private final List<String> places =
-            ScriptedCluster.list(troupe.membership().ring(), KEY).stream()
+    private final ScriptedCluster cluster = new ScriptedCluster(5, 4);
+    private final List<String> preferenceList =
+            ScriptedCluster.possibleReplicas(cluster.membership().ring(), KEY).stream()
                     .map(NodeId::value)
                     .toList();
 
     @BeforeEach
-    void allRunThisVersionAndNoHintArrives() {
-        troupe.agree(new Command.SetStrongCopies(3));
-        troupe.pass(2_000);
-        miss();
+    void enableSessionsAndBlockRepair() {
+        cluster.applyMetadata(new Command.SetStrongCopies(3));
+        cluster.advanceMillis(2_000);
+        dropWritesTo();
     }
 
     /** From now on no write reaches the nodes in these places. */
-    private void miss(Integer... missing) {
-        troupe.onArrival((to, message) ->
-                !(message instanceof WriteRequest.Deliver
+    private void dropWritesTo(Integer... positions) {
+        cluster.setMessageFilter((to, message) ->
+                !(message instanceof WriteRequest.DeliverHint
                         || message instanceof RepairRequest
                         || (message instanceof WriteRequest.Replicate
-                                && List.of(missing).contains(places.indexOf(to.value())))));
+                                && List.of(positions)
+                                        .contains(preferenceList.indexOf(to.value())))));
     }
 
-    private void set(int n, Conflict conflict, boolean forgets) {
-        troupe.agree(
+    private void configureBucket(int n, Conflict conflict, boolean clearsEarlierN) {
+        cluster.applyMetadata(
                 new Command.SetBucket(
                         "b",
                         new BucketProperties(
                                 n,
-                                ReplicaCount.Word.QUORUM,
-                                ReplicaCount.Word.QUORUM,
+                                ReplicaCount.Symbolic.QUORUM,
+                                ReplicaCount.Symbolic.QUORUM,
                                 Kind.SLOPPY,
                                 conflict),
-                        forgets));
-        troupe.pass(1);
+                        clearsEarlierN));
+        cluster.advanceMillis(1);
     }
 
-    private static PutRequest put(@Nullable String text, Kind kind) {
+    private static PutRequest putRequest(@Nullable String text, Kind kind) {
         Value value =
                 text == null
                         ? Tombstone.TOMBSTONE
@@ -85,23 +86,23 @@ class SessionTest {
         return new PutRequest(KEY, value, null, null, null, kind, TIMEOUT_NANOS);
     }
 
-    private void write(int place, PutRequest request) {
+    private void write(int position, PutRequest request) {
         List<WriteOutcome> outcomes = new ArrayList<>();
-        troupe.node(places.get(place)).ordinaryKeys().put(request, outcomes::add);
-        troupe.pass(250);
+        cluster.node(preferenceList.get(position)).ordinaryKeys().put(request, outcomes::add);
+        cluster.advanceMillis(250);
         assertThat(outcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
     }
 
-    private List<String> read(int place, Kind kind) {
+    private List<String> read(int position, Kind kind) {
         List<ReadOutcome> outcomes = new ArrayList<>();
-        troupe.node(places.get(place))
+        cluster.node(preferenceList.get(position))
                 .ordinaryKeys()
                 .get(new GetRequest(KEY, null, null, null, kind, TIMEOUT_NANOS), outcomes::add);
-        troupe.pass(250);
+        cluster.advanceMillis(250);
         return outcomes.getFirst() instanceof ReadOutcome.Read read
                 ? read.siblings().values().stream()
-                        .map(one ->
-                                one.value() instanceof Content content
+                        .map(sibling ->
+                                sibling.value() instanceof Content content
                                         ? new String(content.bytes(), UTF_8)
                                         : "deleted")
                         .toList()
@@ -109,127 +110,141 @@ class SessionTest {
     }
 
     /** With an earlier n of 2 a read asks all three, and needs no write-back to the third. */
-    private void theThirdMissesAll(Conflict conflict) {
-        set(2, conflict, false);
-        set(3, conflict, false);
-        miss(2);
+    private void dropAllWritesToThirdReplica(Conflict conflict) {
+        configureBucket(2, conflict, false);
+        configureBucket(3, conflict, false);
+        dropWritesTo(2);
     }
 
     @Test
     void aReplicaThatMissedAWriteStillDeletesIt() {
-        theThirdMissesAll(Conflict.SIBLINGS);
-        write(0, put("first", Kind.SESSION));
-        write(2, put(null, Kind.SESSION));
+        dropAllWritesToThirdReplica(Conflict.SIBLINGS);
+        write(0, putRequest("first", Kind.SESSION));
+        write(2, putRequest(null, Kind.SESSION));
 
         assertThat(read(3, Kind.SESSION)).containsExactly("deleted");
     }
 
     @Test
     void aReplicaThatMissedADeleteLeavesNoTombstoneBesideTheNextValue() {
-        theThirdMissesAll(Conflict.SIBLINGS);
-        write(0, put(null, Kind.SESSION));
-        write(2, put("anew", Kind.SESSION));
+        dropAllWritesToThirdReplica(Conflict.SIBLINGS);
+        write(0, putRequest(null, Kind.SESSION));
+        write(2, putRequest("anew", Kind.SESSION));
 
         assertThat(read(3, Kind.SESSION)).containsExactly("anew");
     }
 
     @Test
-    void aWriteBeatsAnEarlierOneWhoseClockWasFarAhead() {
-        theThirdMissesAll(Conflict.LAST_WRITE_WINS);
-        write(0, put("ahead", Kind.SESSION).having(CausalContext.EMPTY, Long.MAX_VALUE / 2));
-        write(2, put("later", Kind.SESSION));
+    void sessionWriteSupersedesAnEarlierWriteWithAFutureTimestamp() {
+        dropAllWritesToThirdReplica(Conflict.LAST_WRITE_WINS);
+        write(
+                0,
+                putRequest("ahead", Kind.SESSION)
+                        .withContext(CausalContext.EMPTY, Long.MAX_VALUE / 2));
+        write(2, putRequest("later", Kind.SESSION));
 
         assertThat(read(3, Kind.SESSION)).containsExactly("later");
     }
 
     @Test
-    void aStrictReadNeedsAMajorityByTheEarlierNUntilThatIsForgotten() {
-        miss(2);
-        write(0, put("old", Kind.STRICT));
-        set(5, Conflict.SIBLINGS, false);
-        miss();
-        places.subList(0, 2).forEach(troupe::silence);
+    void strictReadNeedsAMajorityOfTheEarlierNUntilItIsCleared() {
+        dropWritesTo(2);
+        write(0, putRequest("old", Kind.STRICT));
+        configureBucket(5, Conflict.SIBLINGS, false);
+        dropWritesTo();
+        preferenceList.subList(0, 2).forEach(cluster::isolate);
         assertThat(read(4, Kind.STRICT)).containsExactly("refused");
 
-        troupe.endSilence(places.get(0));
+        cluster.reconnect(preferenceList.get(0));
         assertThat(read(4, Kind.STRICT)).containsExactly("old");
 
-        troupe.silence(places.get(0));
-        set(5, Conflict.SIBLINGS, true);
+        cluster.isolate(preferenceList.get(0));
+        configureBucket(5, Conflict.SIBLINGS, true);
         assertThat(read(4, Kind.STRICT)).containsExactly("old");
     }
 
     @Test
-    void onlySessionsMakeCopiesBeyondALoweredN() {
-        set(1, Conflict.SIBLINGS, false);
-        write(4, put("one", Kind.STRICT));
+    void onlySessionWritesReplicateBeyondALoweredN() {
+        configureBucket(1, Conflict.SIBLINGS, false);
+        write(4, putRequest("one", Kind.STRICT));
         assertThat(read(4, Kind.STRICT)).containsExactly("one");
-        assertThat(troupe.held(places.get(1), KEY)).isNotInstanceOf(RecordLookup.Found.class);
+        assertThat(cluster.readLocal(preferenceList.get(1), KEY))
+                .isNotInstanceOf(RecordLookup.Found.class);
 
-        write(4, put("two", Kind.SESSION).having(CausalContext.EMPTY, null));
+        write(4, putRequest("two", Kind.SESSION).withContext(CausalContext.EMPTY, null));
 
-        assertThat(((RecordLookup.Found) troupe.held(places.get(1), KEY)).record().copies())
+        assertThat(
+                        ((RecordLookup.Found) cluster.readLocal(preferenceList.get(1), KEY))
+                                .record()
+                                .replicaCount())
                 .isEqualTo(3);
     }
 
     @Test
-    void theEarlierNIsStoredOnlyOnceAllMembersKnowOfIt() throws MalformedException {
-        set(5, Conflict.SIBLINGS, false);
-        set(2, Conflict.SIBLINGS, false);
-        ClusterMetadata agreed = troupe.node("n1").agreed();
-        BucketProperties two = agreed.bucket("b").after(ReplicationFactors.NONE);
-        ClusterMetadata mixed =
-                ClusterMetadata.initial(troupe.membership().ring())
-                        .apply(new Command.SetBucket("b", two))
+    void earlierNIsRecordedOnlyOnceAllMembersSupportIt() throws MalformedException {
+        configureBucket(5, Conflict.SIBLINGS, false);
+        configureBucket(2, Conflict.SIBLINGS, false);
+        ClusterMetadata metadata = cluster.node("n1").metadata();
+        BucketProperties twoReplicas = metadata.bucket("b").withEarlierN(ReplicationFactors.NONE);
+        ClusterMetadata beforeUpgrade =
+                ClusterMetadata.initial(cluster.membership().ring())
+                        .apply(new Command.SetBucket("b", twoReplicas))
                         .state();
-        Command forget = new Command.SetBucket("b", two, true);
+        Command clearEarlierN = new Command.SetBucket("b", twoReplicas, true);
 
         assertThat(
-                        MetadataCodec.decodeState(MetadataCodec.encode(agreed))
+                        MetadataCodec.decodeState(MetadataCodec.encode(metadata))
                                 .bucket("b")
                                 .earlierN()
                                 .values())
                 .containsExactly(3, 5);
-        assertThat(mixed.bucket("b")).isEqualTo(two);
-        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(forget))).isEqualTo(forget);
+        assertThat(beforeUpgrade.bucket("b")).isEqualTo(twoReplicas);
+        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(clearEarlierN)))
+                .isEqualTo(clearEarlierN);
     }
 
     @Test
-    void aSessionWaitsUntilChangesOfNAreRemembered() {
-        ScriptedCluster mixed = new ScriptedCluster(3, 4);
+    void sessionWriteWaitsUntilTheClusterSupportsSessions() {
+        ScriptedCluster beforeUpgrade = new ScriptedCluster(3, 4);
         List<WriteOutcome> outcomes = new ArrayList<>();
-        mixed.pass(2_000);
-        mixed.node("n1").ordinaryKeys().put(put("early", Kind.SESSION), outcomes::add);
-        mixed.pass(250);
-        mixed.node("n1").ordinaryKeys().put(put("in time", Kind.SESSION), outcomes::add);
-        mixed.pass(50);
-        mixed.agree(new Command.SetStrongCopies(3));
-        mixed.pass(200);
+        beforeUpgrade.advanceMillis(2_000);
+        beforeUpgrade
+                .node("n1")
+                .ordinaryKeys()
+                .put(putRequest("early", Kind.SESSION), outcomes::add);
+        beforeUpgrade.advanceMillis(250);
+        beforeUpgrade
+                .node("n1")
+                .ordinaryKeys()
+                .put(putRequest("in time", Kind.SESSION), outcomes::add);
+        beforeUpgrade.advanceMillis(50);
+        beforeUpgrade.applyMetadata(new Command.SetStrongCopies(3));
+        beforeUpgrade.advanceMillis(200);
 
         assertThat(outcomes)
                 .hasExactlyElementsOfTypes(Failure.NotReady.class, WriteOutcome.Written.class);
     }
 
     @Test
-    void anExplicitCountHoldsAmongFewMembersAndBecomesAMajorityAmongMore() {
-        BucketProperties seven =
+    void explicitSessionQuorumIsRaisedToAMajorityWhenTheClusterGrows() {
+        BucketProperties sevenReplicas =
                 new BucketProperties(
                         7,
-                        ReplicaCount.Word.ONE,
-                        ReplicaCount.Word.ONE,
+                        ReplicaCount.Symbolic.ONE,
+                        ReplicaCount.Symbolic.ONE,
                         Kind.SLOPPY,
                         Conflict.SIBLINGS);
-        QuorumSpec terms =
+        QuorumSpec quorum =
                 Objects.requireNonNull(
-                        QuorumSpec.settle(
+                        QuorumSpec.fromRequest(
                                 null,
                                 new ReplicaCount.Exactly(3),
                                 Kind.SESSION,
-                                seven.w(),
-                                seven,
+                                sevenReplicas.w(),
+                                sevenReplicas,
                                 3));
 
-        assertThat(terms.among(3).required()).isEqualTo(3);
-        assertThat(terms.among(7).required()).isEqualTo(4);
+        assertThat(quorum.resolve(3).required()).isEqualTo(3);
+        assertThat(quorum.resolve(7).required()).isEqualTo(4);
     }
 }

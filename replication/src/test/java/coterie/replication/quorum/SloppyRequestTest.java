@@ -13,7 +13,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.repair.hint.HintDelivery;
-import coterie.replication.shard.Latencies;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
@@ -27,7 +27,7 @@ import coterie.ring.RingChangeResult;
 import coterie.ring.Target;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.PendingRepairChange;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.SiblingLimits;
 import coterie.storage.Slot;
 import coterie.storage.Update;
@@ -50,29 +50,35 @@ import org.junit.jupiter.api.Test;
 class SloppyRequestTest {
 
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
-    private static final long TIMEOUT_MILLIS = Latencies.MAX_SILENCE_NANOS / VirtualTime.MILLI + 10;
+    private static final long FALLBACK_DELAY_MILLIS =
+            PeerLatencies.UNRESPONSIVE_AFTER_NANOS / VirtualTime.MILLI + 10;
 
-    private final ShardFixture stage = new ShardFixture(6, 64);
-    private final Shard shard = stage.one().shard();
-    private final Membership before = shard.context().rings().agreed().membership();
-    private final Key key = castingKey();
-    private final NodeId stayer = others(key).getFirst();
-    private final NodeId leaver = others(key).getLast();
-    private final NodeId fallback = list(before, key).fallbacks().getFirst();
-    private final NodeId second = list(before, key).fallbacks().get(1);
-    private final NodeId third = list(before, key).fallbacks().get(2);
-    private final List<ReadOutcome> read = new ArrayList<>();
+    private final ShardFixture fixture = new ShardFixture(6, 64);
+    private final Shard shard = fixture.n1().shard();
+    private final Membership initialMembership = shard.context().rings().metadata().membership();
+    private final Key key = findKey();
+    private final NodeId stayingPrimary = peerPrimaries(key).getFirst();
+    private final NodeId leavingPrimary = peerPrimaries(key).getLast();
+    private final NodeId fallback = preferenceList(initialMembership, key).fallbacks().getFirst();
+    private final NodeId secondFallback = preferenceList(initialMembership, key).fallbacks().get(1);
+    private final NodeId thirdFallback = preferenceList(initialMembership, key).fallbacks().get(2);
+    private final List<ReadOutcome> readOutcomes = new ArrayList<>();
 
     /** By whose list the first fallback becomes a primary when the last of the primaries leaves. */
-    private Key castingKey() {
+    private Key findKey() {
         return IntStream.range(0, 10_000)
                 .mapToObj(ShardFixture::key)
-                .filter(one -> list(before, one).isPrimary(ShardFixture.ONE))
-                .filter(one -> {
-                    List<NodeId> fallbacks = list(before, one).fallbacks();
-                    PreferenceList next = list(switched(others(one).getLast()), one);
-                    return next.isPrimary(ShardFixture.ONE)
-                            && next.isPrimary(others(one).getFirst())
+                .filter(candidate ->
+                        preferenceList(initialMembership, candidate).isPrimary(ShardFixture.N1))
+                .filter(candidate -> {
+                    List<NodeId> fallbacks =
+                            preferenceList(initialMembership, candidate).fallbacks();
+                    PreferenceList next =
+                            preferenceList(
+                                    membershipAfterReadsSwitch(peerPrimaries(candidate).getLast()),
+                                    candidate);
+                    return next.isPrimary(ShardFixture.N1)
+                            && next.isPrimary(peerPrimaries(candidate).getFirst())
                             && next.isPrimary(fallbacks.getFirst())
                             && next.fallbacks().equals(fallbacks.subList(1, 3));
                 })
@@ -80,91 +86,98 @@ class SloppyRequestTest {
                 .orElseThrow();
     }
 
-    private List<NodeId> others(Key one) {
-        return list(before, one).primaries().stream()
-                .filter(n -> !n.equals(ShardFixture.ONE))
+    private List<NodeId> peerPrimaries(Key candidate) {
+        return preferenceList(initialMembership, candidate).primaries().stream()
+                .filter(n -> !n.equals(ShardFixture.N1))
                 .toList();
     }
 
     @BeforeEach
-    void begin() {
-        stage.distort(_ -> null);
-        stage.one().engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
-        stage.pass(20);
+    void setUp() {
+        fixture.rewriteMessagesFromN2(_ -> null);
+        fixture.n1()
+                .engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+        fixture.advanceMillis(20);
     }
 
-    private void reads(ReplicaCount count, @Nullable CausalContext atLeast) {
+    private void startRead(ReplicaCount count, @Nullable CausalContext context) {
         GetRequest request =
-                new GetRequest(key, atLeast, 3, count, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
-        shard.coordinator().get(request, read::add);
-        stage.pass(20);
+                new GetRequest(key, context, 3, count, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
+        shard.coordinator().get(request, readOutcomes::add);
+        fixture.advanceMillis(20);
     }
 
-    private void readsFromAll() {
-        reads(ReplicaCount.Word.ALL, null);
+    private void startReadFromAll() {
+        startRead(ReplicaCount.Symbolic.ALL, null);
     }
 
-    private static PreferenceList list(Membership membership, Key key) {
+    private static PreferenceList preferenceList(Membership membership, Key key) {
         return membership
                 .topology()
-                .reads()
+                .readRing()
                 .preferenceList(membership.ring().partitioner().of(key), 3);
     }
 
-    private Membership begun(NodeId node) {
-        return ((RingChangeResult.Accepted) before.propose(new RingChange.Leave(node, true), 3))
-                .next();
+    private Membership membershipAfterLeaveBegins(NodeId node) {
+        return ((RingChangeResult.Accepted)
+                        initialMembership.propose(new RingChange.Leave(node, true), 3))
+                .newMembership();
     }
 
-    private Membership switched(NodeId node) {
-        return begun(node).advanced();
+    private Membership membershipAfterReadsSwitch(NodeId node) {
+        return membershipAfterLeaveBegins(node).advance();
     }
 
-    private void leaves() {
-        for (Membership membership : List.of(begun(leaver), switched(leaver))) {
+    private void advanceLeaveToSwitch() {
+        for (Membership membership :
+                List.of(
+                        membershipAfterLeaveBegins(leavingPrimary),
+                        membershipAfterReadsSwitch(leavingPrimary))) {
             shard.adopt(new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>()));
-            stage.pass(20);
+            fixture.advanceMillis(20);
         }
     }
 
     /** What the node was asked last, once by the ring in force. */
-    private PeerRequest.Read asked(NodeId node) {
+    private PeerRequest.Read readSentTo(NodeId node) {
         List<PeerRequest.Read> requests =
-                stage.saidTo(node, PeerRequest.Read.class).stream()
-                        .filter(read -> read.epoch().equals(shard.context().epoch()))
+                fixture.sentTo(node, PeerRequest.Read.class).stream()
+                        .filter(request -> request.epoch().equals(shard.context().epoch()))
                         .toList();
         assertThat(requests).as("asked of %s", node).hasSize(1);
         return requests.getFirst();
     }
 
-    private void answers(NodeId node) {
-        answers(node, true);
+    private void replyFrom(NodeId node) {
+        replyFrom(node, true);
     }
 
-    private void answers(NodeId node, boolean verified) {
-        answers(node, Siblings.NONE, verified);
+    private void replyFrom(NodeId node, boolean verified) {
+        replyFrom(node, Siblings.NONE, verified);
     }
 
-    private void answers(NodeId node, Siblings siblings, boolean verified) {
-        long id = asked(node).id();
-        shard.take(
+    private void replyFrom(NodeId node, Siblings siblings, boolean verified) {
+        long id = readSentTo(node).id();
+        shard.receive(
                 node,
                 new PeerReply.ReadReply(
-                        id, shard.context().epoch(), new SharedRecord(siblings, 0), verified));
-        stage.pass(20);
+                        id, shard.context().epoch(), new ReplicatedRecord(siblings, 0), verified));
+        fixture.advanceMillis(20);
     }
 
-    private void fails(NodeId node) {
-        shard.take(
+    private void replyWithFailureFrom(NodeId node) {
+        shard.receive(
                 node,
                 new PeerReply.Refused(
-                        asked(node).id(), shard.context().epoch(), Reason.STORAGE_FAILED));
-        stage.pass(20);
+                        readSentTo(node).id(), shard.context().epoch(), Reason.STORAGE_FAILED));
+        fixture.advanceMillis(20);
     }
 
-    private void restsOn(Target... replicas) {
-        assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
-        assertThat(((ReadOutcome.Read) read.getFirst()).evidence().replicas())
+    private void assertReadCounted(Target... replicas) {
+        assertThat(readOutcomes).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(((ReadOutcome.Read) readOutcomes.getFirst()).receipt().replicas())
                 .containsExactly(replicas);
     }
 
@@ -173,161 +186,172 @@ class SloppyRequestTest {
     }
 
     @Test
-    void aStrictReadFailsAtOnceWhereNoReplicaIsConnected() {
-        Key elsewhere =
+    void strictReadFailsImmediatelyWhenNoReplicaIsConnected() {
+        Key remoteKey =
                 IntStream.range(0, 10_000)
                         .mapToObj(ShardFixture::key)
-                        .filter(one -> !list(before, one).isPrimary(ShardFixture.ONE))
+                        .filter(candidate ->
+                                !preferenceList(initialMembership, candidate)
+                                        .isPrimary(ShardFixture.N1))
                         .findFirst()
                         .orElseThrow();
-        list(before, elsewhere).primaries().forEach(shard::disconnected);
+        preferenceList(initialMembership, remoteKey).primaries().forEach(shard::onDisconnected);
         GetRequest request =
                 new GetRequest(
-                        elsewhere,
+                        remoteKey,
                         null,
                         3,
-                        ReplicaCount.Word.ONE,
+                        ReplicaCount.Symbolic.ONE,
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS);
-        shard.coordinator().get(request, read::add);
-        stage.pass(20);
+        shard.coordinator().get(request, readOutcomes::add);
+        fixture.advanceMillis(20);
 
-        assertThat(read).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(readOutcomes).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 
     /** Who is asked beside this node, by a read whose answer comes long before a hedge. */
-    private NodeId readsFromTwo(boolean verified) {
-        int earlier = stage.saidTo(stayer, PeerRequest.Read.class).size();
+    private NodeId peerChosenForQuorumRead(boolean verified) {
+        int requestsBefore = fixture.sentTo(stayingPrimary, PeerRequest.Read.class).size();
         GetRequest request =
                 new GetRequest(
-                        key, null, 3, ReplicaCount.Word.QUORUM, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
-        shard.coordinator().get(request, read::add);
-        stage.pass(2);
+                        key,
+                        null,
+                        3,
+                        ReplicaCount.Symbolic.QUORUM,
+                        Quorum.Kind.SLOPPY,
+                        TIMEOUT_NANOS);
+        shard.coordinator().get(request, readOutcomes::add);
+        fixture.advanceMillis(2);
         NodeId node =
-                stage.saidTo(stayer, PeerRequest.Read.class).size() > earlier ? stayer : leaver;
-        long id = stage.saidTo(node, PeerRequest.Read.class).getLast().id();
-        SharedRecord nothing = new SharedRecord(Siblings.NONE, 0);
-        shard.take(node, new PeerReply.ReadReply(id, shard.context().epoch(), nothing, verified));
-        stage.pass(2);
+                fixture.sentTo(stayingPrimary, PeerRequest.Read.class).size() > requestsBefore
+                        ? stayingPrimary
+                        : leavingPrimary;
+        long id = fixture.sentTo(node, PeerRequest.Read.class).getLast().id();
+        ReplicatedRecord emptyRecord = new ReplicatedRecord(Siblings.NONE, 0);
+        shard.receive(
+                node, new PeerReply.ReadReply(id, shard.context().epoch(), emptyRecord, verified));
+        fixture.advanceMillis(2);
         return node;
     }
 
     @Test
-    void aReplicaThatTakesHintsIsAskedLastForAWhile() {
-        NodeId quickest = readsFromTwo(true);
+    void replicaThatReceivedAHintIsTemporarilyQueriedLast() {
+        NodeId fastest = peerChosenForQuorumRead(true);
         for (int i = 0; i < 20; i++) {
-            assertThat(readsFromTwo(true)).isEqualTo(quickest);
+            assertThat(peerChosenForQuorumRead(true)).isEqualTo(fastest);
         }
         Content value = new Content("a/b", new byte[1]);
-        Update missed = new CoordinatedWrite(null, value, 0, 3, new SiblingLimits(1, 100));
-        shard.context().engine().update(new Slot.Hint(quickest, key), missed, _ -> {});
-        stage.pass(50);
+        Update missedWrite = new CoordinatedWrite(null, value, 0, 3, new SiblingLimits(1, 100));
+        shard.context().engine().update(new Slot.Hint(fastest, key), missedWrite, _ -> {});
+        fixture.advanceMillis(50);
         new HintDelivery(shard.context()).start();
-        stage.pass(1);
-        long id = stage.saidTo(quickest, WriteRequest.Deliver.class).getFirst().id();
+        fixture.advanceMillis(1);
+        long id = fixture.sentTo(fastest, WriteRequest.DeliverHint.class).getFirst().id();
 
-        shard.take(quickest, new PeerReply.Delivered(id, shard.context().epoch(), 0));
+        shard.receive(fastest, new PeerReply.HintDelivered(id, shard.context().epoch(), 0));
 
-        assertThat(readsFromTwo(true)).isNotEqualTo(quickest);
-        stage.pass(1_000);
-        assertThat(readsFromTwo(true)).isEqualTo(quickest);
+        assertThat(peerChosenForQuorumRead(true)).isNotEqualTo(fastest);
+        fixture.advanceMillis(1_000);
+        assertThat(peerChosenForQuorumRead(true)).isEqualTo(fastest);
     }
 
     @Test
-    void aReplicaThatIsBeingRefilledIsAskedLastForAWhile() {
-        NodeId quickest = readsFromTwo(true);
+    void unverifiedReplicaIsTemporarilyQueriedLast() {
+        NodeId fastest = peerChosenForQuorumRead(true);
         for (int i = 0; i < 20; i++) {
-            assertThat(readsFromTwo(true)).isEqualTo(quickest);
+            assertThat(peerChosenForQuorumRead(true)).isEqualTo(fastest);
         }
 
-        assertThat(readsFromTwo(false)).isEqualTo(quickest);
-        assertThat(readsFromTwo(true)).isNotEqualTo(quickest);
+        assertThat(peerChosenForQuorumRead(false)).isEqualTo(fastest);
+        assertThat(peerChosenForQuorumRead(true)).isNotEqualTo(fastest);
 
-        stage.pass(1_000);
-        assertThat(readsFromTwo(true)).isEqualTo(quickest);
+        fixture.advanceMillis(1_000);
+        assertThat(peerChosenForQuorumRead(true)).isEqualTo(fastest);
     }
 
     @Test
-    void aReadBeginsAnewByTheRingThatHasCome() {
-        readsFromAll();
-        answers(stayer);
-        leaves();
-        answers(fallback);
-        assertThat(read).as("what was said before does not count").isEmpty();
+    void readRestartsAfterARingChange() {
+        startReadFromAll();
+        replyFrom(stayingPrimary);
+        advanceLeaveToSwitch();
+        replyFrom(fallback);
+        assertThat(readOutcomes).as("what was said before does not count").isEmpty();
 
-        answers(stayer);
+        replyFrom(stayingPrimary);
 
-        restsOn(primary(ShardFixture.ONE), primary(fallback), primary(stayer));
+        assertReadCounted(primary(ShardFixture.N1), primary(fallback), primary(stayingPrimary));
     }
 
     @Test
-    void aReadThatBeginsAnewHasTheTimeThatIsLeft() {
-        readsFromAll();
-        stage.pass(TIMEOUT_NANOS / VirtualTime.MILLI - 1_000);
-        leaves();
-        assertThat(read).isEmpty();
+    void restartedReadKeepsItsOriginalDeadline() {
+        startReadFromAll();
+        fixture.advanceMillis(TIMEOUT_NANOS / VirtualTime.MILLI - 1_000);
+        advanceLeaveToSwitch();
+        assertThat(readOutcomes).isEmpty();
 
-        stage.pass(1_000);
+        fixture.advanceMillis(1_000);
 
-        assertThat(read).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(readOutcomes).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 
     @Test
-    void aReadWaitsBeyondItsQuorumForWhatItsClientHasSeen() {
-        Siblings seen = ShardFixture.written(1);
-        reads(ReplicaCount.Word.ONE, seen.context());
-        answers(stayer);
-        assertThat(read).isEmpty();
+    void readWaitsBeyondItsQuorumUntilTheClientContextIsCovered() {
+        Siblings seenByClient = ShardFixture.siblingsWithCounter(1);
+        startRead(ReplicaCount.Symbolic.ONE, seenByClient.context());
+        replyFrom(stayingPrimary);
+        assertThat(readOutcomes).isEmpty();
 
-        answers(leaver, seen, true);
+        replyFrom(leavingPrimary, seenByClient, true);
 
-        assertThat(read).singleElement().isInstanceOf(ReadOutcome.Read.class);
-        assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(seen);
+        assertThat(readOutcomes).singleElement().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(((ReadOutcome.Read) readOutcomes.getFirst()).siblings()).isEqualTo(seenByClient);
     }
 
     @Test
     void emptyRepliesOfAllPrimariesDoNotSatisfyAContext() {
-        reads(ReplicaCount.Word.ONE, ShardFixture.written(1).context());
-        answers(stayer);
-        answers(leaver);
+        startRead(ReplicaCount.Symbolic.ONE, ShardFixture.siblingsWithCounter(1).context());
+        replyFrom(stayingPrimary);
+        replyFrom(leavingPrimary);
 
         // The other members, which may hold a hint, stay silent.
-        stage.pass(TIMEOUT_NANOS / VirtualTime.MILLI);
+        fixture.advanceMillis(TIMEOUT_NANOS / VirtualTime.MILLI);
 
-        assertThat(read).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(readOutcomes).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 
     @Test
-    void aSilentPrimaryMayStillAnswerWhenAllWhoStoodInForItHaveFailed() {
-        readsFromAll();
-        answers(leaver);
-        stage.pass(TIMEOUT_MILLIS);
-        fails(fallback);
-        fails(second);
-        fails(third);
-        assertThat(read).isEmpty();
+    void latePrimaryReplyCountsAfterAllFallbacksHaveFailed() {
+        startReadFromAll();
+        replyFrom(leavingPrimary);
+        fixture.advanceMillis(FALLBACK_DELAY_MILLIS);
+        replyWithFailureFrom(fallback);
+        replyWithFailureFrom(secondFallback);
+        replyWithFailureFrom(thirdFallback);
+        assertThat(readOutcomes).isEmpty();
 
-        answers(stayer);
+        replyFrom(stayingPrimary);
 
-        restsOn(primary(ShardFixture.ONE), primary(leaver), primary(stayer));
+        assertReadCounted(
+                primary(ShardFixture.N1), primary(leavingPrimary), primary(stayingPrimary));
     }
 
     @Test
-    void aSilentPrimaryIsNotWaitedForWhereOthersSufficeThoughTheyAreNotSure() {
-        reads(ReplicaCount.Word.QUORUM, null);
-        stage.pass(TIMEOUT_MILLIS);
-        answers(leaver, false);
-        fails(fallback);
-        fails(second);
-        fails(third);
+    void unverifiedReplyCompletesTheQuorumWithoutATimedOutPrimary() {
+        startRead(ReplicaCount.Symbolic.QUORUM, null);
+        fixture.advanceMillis(FALLBACK_DELAY_MILLIS);
+        replyFrom(leavingPrimary, false);
+        replyWithFailureFrom(fallback);
+        replyWithFailureFrom(secondFallback);
+        replyWithFailureFrom(thirdFallback);
 
-        restsOn(primary(ShardFixture.ONE), primary(leaver));
+        assertReadCounted(primary(ShardFixture.N1), primary(leavingPrimary));
     }
 
     @Test
-    void aWriteGoesToAFallbackThatHasBecomeAPrimaryAsToAPrimary() {
-        List<WriteOutcome> written = new ArrayList<>();
-        shard.disconnected(stayer);
+    void fallbackThatBecomesAPrimaryReceivesTheWriteInsteadOfAHint() {
+        List<WriteOutcome> writeOutcomes = new ArrayList<>();
+        shard.onDisconnected(stayingPrimary);
         shard.coordinator()
                 .put(
                         new PutRequest(
@@ -335,96 +359,103 @@ class SloppyRequestTest {
                                 new Content("t", new byte[1]),
                                 null,
                                 3,
-                                ReplicaCount.Word.ALL,
+                                ReplicaCount.Symbolic.ALL,
                                 Quorum.Kind.SLOPPY,
                                 TIMEOUT_NANOS),
-                        written::add);
-        shard.adopt(new ClusterMetadata(begun(leaver), new TreeMap<>(), new TreeMap<>()));
-        stage.pass(20);
+                        writeOutcomes::add);
+        shard.adopt(
+                new ClusterMetadata(
+                        membershipAfterLeaveBegins(leavingPrimary),
+                        new TreeMap<>(),
+                        new TreeMap<>()));
+        fixture.advanceMillis(20);
 
-        assertThat(stage.saidTo(fallback, WriteRequest.Replicate.class))
+        assertThat(fixture.sentTo(fallback, WriteRequest.Replicate.class))
                 .singleElement()
                 .extracting(WriteRequest.Replicate::hintFor)
                 .isNull();
-        assertThat(stage.saidTo(second, WriteRequest.Replicate.class))
+        assertThat(fixture.sentTo(secondFallback, WriteRequest.Replicate.class))
                 .singleElement()
                 .extracting(WriteRequest.Replicate::hintFor)
-                .isEqualTo(stayer);
-        for (NodeId node : List.of(leaver, fallback, second)) {
-            assertThat(written).isEmpty();
-            long id = stage.saidTo(node, WriteRequest.Replicate.class).getFirst().id();
-            shard.take(node, new PeerReply.Stored(id, shard.context().epoch()));
-            stage.pass(20);
+                .isEqualTo(stayingPrimary);
+        for (NodeId node : List.of(leavingPrimary, fallback, secondFallback)) {
+            assertThat(writeOutcomes).isEmpty();
+            long id = fixture.sentTo(node, WriteRequest.Replicate.class).getFirst().id();
+            shard.receive(node, new PeerReply.Stored(id, shard.context().epoch()));
+            fixture.advanceMillis(20);
         }
-        assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);
+        assertThat(writeOutcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
     }
 
     /** This node has no record, the other primaries are slow, and a fallback has none either. */
-    private void anEmptyFallbackRespondsFirst() {
-        reads(ReplicaCount.Word.QUORUM, null);
-        stage.pass(TIMEOUT_MILLIS);
-        answers(fallback);
-        assertThat(read).isEmpty();
+    private void startReadWithEmptyFallbackReply() {
+        startRead(ReplicaCount.Symbolic.QUORUM, null);
+        fixture.advanceMillis(FALLBACK_DELAY_MILLIS);
+        replyFrom(fallback);
+        assertThat(readOutcomes).isEmpty();
     }
 
     @Test
-    void anEmptyFallbackDoesNotDecideAReadWhileAReachablePrimaryMayRespond() {
-        anEmptyFallbackRespondsFirst();
+    void emptyFallbackReplyDoesNotCompleteAReadWhileAPrimaryMayStillRespond() {
+        startReadWithEmptyFallbackReply();
 
-        answers(leaver, ShardFixture.written(1), true);
-        answers(stayer, ShardFixture.written(1), true);
+        replyFrom(leavingPrimary, ShardFixture.siblingsWithCounter(1), true);
+        replyFrom(stayingPrimary, ShardFixture.siblingsWithCounter(1), true);
 
-        assertThat(((ReadOutcome.Read) read.getFirst()).siblings())
-                .isEqualTo(ShardFixture.written(1));
+        assertThat(((ReadOutcome.Read) readOutcomes.getFirst()).siblings())
+                .isEqualTo(ShardFixture.siblingsWithCounter(1));
     }
 
     /** The planted fault: the fallback passes for informed, so its "not found" wins. */
     @Test
-    void anEmptyFallbackThatClaimsAContextDecidesTheRead() {
-        reads(ReplicaCount.Word.QUORUM, null);
-        stage.pass(TIMEOUT_MILLIS);
+    void fallbackReplyWithAContextButNoValueCompletesTheRead() {
+        startRead(ReplicaCount.Symbolic.QUORUM, null);
+        fixture.advanceMillis(FALLBACK_DELAY_MILLIS);
 
-        answers(fallback, Siblings.of(ShardFixture.written(1).context(), List.of()), true);
+        replyFrom(
+                fallback,
+                Siblings.of(ShardFixture.siblingsWithCounter(1).context(), List.of()),
+                true);
 
-        assertThat(((ReadOutcome.Read) read.getFirst()).siblings().values()).isEmpty();
+        assertThat(((ReadOutcome.Read) readOutcomes.getFirst()).siblings().values()).isEmpty();
     }
 
     @Test
     void anEmptyFallbackCountsOnceThePrimariesAreUnreachable() {
-        anEmptyFallbackRespondsFirst();
+        startReadWithEmptyFallbackReply();
 
-        shard.disconnected(stayer);
-        assertThat(read).isEmpty();
-        shard.disconnected(leaver);
-        stage.pass(20);
+        shard.onDisconnected(stayingPrimary);
+        assertThat(readOutcomes).isEmpty();
+        shard.onDisconnected(leavingPrimary);
+        fixture.advanceMillis(20);
 
-        assertThat(read).singleElement().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(readOutcomes).singleElement().isInstanceOf(ReadOutcome.Read.class);
     }
 
     @Test
-    void anEmptyFallbackCountsWhenTheTimeIsUp() {
-        anEmptyFallbackRespondsFirst();
+    void anEmptyFallbackCountsAtTheDeadline() {
+        startReadWithEmptyFallbackReply();
 
-        stage.pass(TIMEOUT_NANOS / VirtualTime.MILLI);
+        fixture.advanceMillis(TIMEOUT_NANOS / VirtualTime.MILLI);
 
-        assertThat(read).singleElement().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(readOutcomes).singleElement().isInstanceOf(ReadOutcome.Read.class);
     }
 
     @Test
     void aFallbackThatHasTheValueCountsAtOnce() {
-        reads(ReplicaCount.Word.QUORUM, null);
-        stage.pass(TIMEOUT_MILLIS);
+        startRead(ReplicaCount.Symbolic.QUORUM, null);
+        fixture.advanceMillis(FALLBACK_DELAY_MILLIS);
 
-        answers(fallback, ShardFixture.written(1), true);
+        replyFrom(fallback, ShardFixture.siblingsWithCounter(1), true);
 
-        assertThat(((ReadOutcome.Read) read.getFirst()).siblings())
-                .isEqualTo(ShardFixture.written(1));
+        assertThat(((ReadOutcome.Read) readOutcomes.getFirst()).siblings())
+                .isEqualTo(ShardFixture.siblingsWithCounter(1));
     }
 
     @Test
-    void aWriteWaitsForRoomInTheQueuesOfItsReplicas() {
-        List<WriteOutcome> written = new ArrayList<>();
-        stage.congest(true);
+    void writeWaitsWhileTheSendQueuesToItsReplicasAreFull() {
+        List<WriteOutcome> writeOutcomes = new ArrayList<>();
+        fixture.setCongested(true);
         Content value = new Content("t", new byte[1 << 20]);
         shard.coordinator()
                 .put(
@@ -433,19 +464,19 @@ class SloppyRequestTest {
                                 value,
                                 null,
                                 3,
-                                ReplicaCount.Word.QUORUM,
+                                ReplicaCount.Symbolic.QUORUM,
                                 Quorum.Kind.STRICT,
                                 TIMEOUT_NANOS),
-                        written::add);
-        stage.pass(1_000);
-        assertThat(stage.saidTo(stayer, WriteRequest.Replicate.class)).isEmpty();
+                        writeOutcomes::add);
+        fixture.advanceMillis(1_000);
+        assertThat(fixture.sentTo(stayingPrimary, WriteRequest.Replicate.class)).isEmpty();
 
-        stage.congest(false);
-        stage.pass(20);
-        long id = stage.saidTo(stayer, WriteRequest.Replicate.class).getFirst().id();
-        shard.take(stayer, new PeerReply.Stored(id, shard.context().epoch()));
-        stage.pass(20);
+        fixture.setCongested(false);
+        fixture.advanceMillis(20);
+        long id = fixture.sentTo(stayingPrimary, WriteRequest.Replicate.class).getFirst().id();
+        shard.receive(stayingPrimary, new PeerReply.Stored(id, shard.context().epoch()));
+        fixture.advanceMillis(20);
 
-        assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);
+        assertThat(writeOutcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
     }
 }

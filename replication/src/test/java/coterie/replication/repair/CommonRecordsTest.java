@@ -16,51 +16,59 @@ import org.junit.jupiter.api.Test;
 class CommonRecordsTest {
 
     private static final PartitionId PARTITION = PartitionId.of(3);
-    private static final NodeId STRANGER = new NodeId("stranger");
+    private static final NodeId NON_REPLICA = new NodeId("stranger");
 
     private static final Gen<List<NodeId>> REPLICAS =
-            Gen.ints(2, StoredRecord.MAX_COPIES)
+            Gen.ints(2, StoredRecord.MAX_REPLICA_COUNT)
                     .map(count ->
                             IntStream.range(0, count)
                                     .mapToObj(number -> new NodeId("n" + number))
                                     .toList());
 
     @Test
-    void twoReplicasHaveInCommonJustWhatBothAreToHold() {
+    void selectsExactlyTheRecordsThatBothReplicasMustHold() {
         Property.forAll(
                 500,
                 REPLICAS.flatMap(replicas ->
                         Gen.ints(0, replicas.size() - 1)
-                                .flatMap(one ->
+                                .flatMap(selfIndex ->
                                         Gen.ints(0, replicas.size() - 1)
-                                                .map(other -> new Place(replicas, one, other)))),
-                place -> {
-                    CommonRecords common = place.common();
-                    if (place.one() == place.other()) {
+                                                .map(peerIndex ->
+                                                        new ReplicaPair(
+                                                                replicas, selfIndex, peerIndex)))),
+                pair -> {
+                    CommonRecords common = pair.common();
+                    if (pair.selfIndex() == pair.peerIndex()) {
                         assertThat(common).isNull();
                         return;
                     }
-                    for (int copies = 1; copies <= StoredRecord.MAX_COPIES; copies++) {
-                        boolean both = place.one() < copies && place.other() < copies;
-                        assertThat(copies >= Objects.requireNonNull(common).minCopies())
-                                .isEqualTo(both);
+                    for (int replicaCount = 1;
+                            replicaCount <= StoredRecord.MAX_REPLICA_COUNT;
+                            replicaCount++) {
+                        boolean isOnBoth =
+                                pair.selfIndex() < replicaCount && pair.peerIndex() < replicaCount;
+                        assertThat(replicaCount >= Objects.requireNonNull(common).minReplicaCount())
+                                .isEqualTo(isOnBoth);
                     }
                 });
     }
 
     @Test
-    void aStrangerHasNothingInCommonWithAnybody() {
+    void nonReplicaSharesNoRecords() {
         List<NodeId> replicas = List.of(new NodeId("n0"), new NodeId("n1"));
 
-        assertThat(CommonRecords.of(PARTITION, replicas, replicas.getFirst(), STRANGER)).isNull();
-        assertThat(CommonRecords.of(PARTITION, replicas, STRANGER, replicas.getFirst())).isNull();
+        assertThat(CommonRecords.of(PARTITION, replicas, replicas.getFirst(), NON_REPLICA))
+                .isNull();
+        assertThat(CommonRecords.of(PARTITION, replicas, NON_REPLICA, replicas.getFirst()))
+                .isNull();
     }
 
     /** Two places of a preference list. */
-    private record Place(List<NodeId> replicas, int one, int other) {
+    private record ReplicaPair(List<NodeId> replicas, int selfIndex, int peerIndex) {
 
         @Nullable CommonRecords common() {
-            return CommonRecords.of(PARTITION, replicas, replicas.get(one), replicas.get(other));
+            return CommonRecords.of(
+                    PARTITION, replicas, replicas.get(selfIndex), replicas.get(peerIndex));
         }
     }
 }

@@ -2,7 +2,7 @@ package coterie.replication.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -15,17 +15,17 @@ class DifferingLeavesTest {
         DifferingLeaves leaves = new DifferingLeaves(0);
         for (int leaf = 0; leaf < text.length(); leaf++) {
             if (text.charAt(leaf) == 'x') {
-                leaves.differ(leaf, leaf + 1);
+                leaves.markDiffering(leaf, leaf + 1);
             } else if (text.charAt(leaf) == '=') {
-                leaves.areEqual(leaf, leaf + 1);
+                leaves.markEqual(leaf, leaf + 1);
             }
         }
         return leaves;
     }
 
-    private static List<String> runs(String text) {
-        return leaves(text).runs().stream()
-                .map(run -> text.substring(run.first(), run.last() + 1))
+    private static List<String> spans(String text) {
+        return leaves(text).spans().stream()
+                .map(span -> text.substring(span.first(), span.last() + 1))
                 .toList();
     }
 
@@ -34,23 +34,23 @@ class DifferingLeavesTest {
     }
 
     @Test
-    void aRunGoesOnOverSomeEmptyLeavesAndFewerEqualOnes() {
-        assertThat(runs("= x     x =")).containsExactly("x     x");
-        assertThat(runs("x==x===x")).containsExactly("x==x", "x");
-        assertThat(runs("xx====x")).containsExactly("xx====x");
-        assertThat(runs("x" + " ".repeat(17) + "x")).containsExactly("x", "x");
-        assertThat(runs("= =")).isEmpty();
+    void spanIncludesLongerGapsOfEmptyLeavesThanOfEqualLeaves() {
+        assertThat(spans("= x     x =")).containsExactly("x     x");
+        assertThat(spans("x==x===x")).containsExactly("x==x", "x");
+        assertThat(spans("xx====x")).containsExactly("xx====x");
+        assertThat(spans("x" + " ".repeat(17) + "x")).containsExactly("x", "x");
+        assertThat(spans("= =")).isEmpty();
     }
 
     @Test
-    void aLongRunEndsAtTheNextGap() {
-        String many = "x".repeat(200);
+    void aLongSpanEndsAtTheNextGap() {
+        String longSpan = "x".repeat(200);
 
-        assertThat(runs(many + " x")).containsExactly(many, "x");
+        assertThat(spans(longSpan + " x")).containsExactly(longSpan, "x");
     }
 
     @Test
-    void runsHoldEveryDifferingLeafOnceAndFewOthers() {
+    void spansCoverEveryDifferingLeafOnceWithBoundedGaps() {
         for (long seed = 1; seed <= 500; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             String kinds = "x" + "=".repeat(random.nextInt(8)) + " ".repeat(random.nextInt(30));
@@ -60,25 +60,25 @@ class DifferingLeavesTest {
                             .collect(Collectors.joining());
 
             int next = 0;
-            for (LeafRun run : leaves(text).runs()) {
-                String listed = text.substring(run.first(), run.last() + 1);
-                assertThat(text.substring(next, run.first())).as(text).doesNotContain("x");
+            for (LeafSpan span : leaves(text).spans()) {
+                String listed = text.substring(span.first(), span.last() + 1);
+                assertThat(text.substring(next, span.first())).as(text).doesNotContain("x");
                 assertThat(listed).as(text).startsWith("x").endsWith("x");
                 assertThat(8 * count(listed, '=') + count(listed, ' '))
                         .as(text)
                         .isLessThanOrEqualTo(16 * count(listed, 'x'));
-                next = run.last() + 1;
+                next = span.last() + 1;
             }
             assertThat(text.substring(next)).as(text).doesNotContain("x");
         }
     }
 
     @Test
-    void whatDiffersOnlyNowCountsAsEqual() {
-        DifferingLeaves now = leaves("xxxxx=");
+    void intersectionTreatsNewlyDifferingLeavesAsEqual() {
+        DifferingLeaves current = leaves("xxxxx=");
 
-        now.retain(leaves("x===xx"));
+        current.intersectWith(leaves("x===xx"));
 
-        assertThat(now.runs()).containsExactly(new LeafRun(0, 0, 0), new LeafRun(0, 4, 4));
+        assertThat(current.spans()).containsExactly(new LeafSpan(0, 0, 0), new LeafSpan(0, 4, 4));
     }
 }

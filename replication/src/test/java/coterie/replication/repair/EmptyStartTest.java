@@ -11,54 +11,54 @@ import org.junit.jupiter.api.Test;
 /** What a node owes that lost its disk in a cluster of three, while n4 joins. */
 class EmptyStartTest {
 
-    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 8);
 
-    private List<NodeId> owedTo() {
-        return troupe.engine("n1").owed().keySet().stream()
+    private List<NodeId> pendingRepairPeers() {
+        return cluster.engine("n1").pendingRepairs().keySet().stream()
                 .map(PendingRepair::peer)
                 .distinct()
                 .toList();
     }
 
-    private void cancel() {
-        troupe.cancel();
-        for (NodeId node : List.copyOf(troupe.membership().dropping().keySet())) {
-            troupe.dropped(node.value());
+    private void cancelJoin() {
+        cluster.cancelRingChange();
+        for (NodeId node : List.copyOf(cluster.membership().pendingDrops().keySet())) {
+            cluster.confirmDropped(node.value());
         }
-        troupe.pass(30_000);
+        cluster.advanceMillis(30_000);
     }
 
     @Test
-    void nothingIsOwedToANodeWhoseJoiningWasCancelled() {
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.crash("n1");
-        troupe.wipe("n1");
-        troupe.start("n1");
-        troupe.pass(30_000);
-        assertThat(owedTo())
+    void pendingRepairWithAJoinerIsClearedWhenItsJoinIsCancelled() {
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.crash("n1");
+        cluster.wipe("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(30_000);
+        assertThat(pendingRepairPeers())
                 .as("it may come to hold what n1 has lost")
                 .contains(ScriptedCluster.id("n4"));
-        assertThat(troupe.node("n1").isVerified()).isFalse();
+        assertThat(cluster.node("n1").isVerified()).isFalse();
 
-        troupe.crash("n4");
-        cancel();
+        cluster.crash("n4");
+        cancelJoin();
 
-        assertThat(owedTo()).isEmpty();
-        assertThat(troupe.node("n1").isVerified()).isTrue();
+        assertThat(pendingRepairPeers()).isEmpty();
+        assertThat(cluster.node("n1").isVerified()).isTrue();
     }
 
     @Test
-    void norWhereItWasNotedWhileThatWasCancelled() {
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.crash("n1");
-        troupe.wipe("n1");
-        troupe.start("n1");
+    void pendingRepairRecordedDuringTheCancellationIsCleared() {
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.crash("n1");
+        cluster.wipe("n1");
+        cluster.start("n1");
 
-        cancel();
+        cancelJoin();
 
-        assertThat(owedTo()).isEmpty();
-        assertThat(troupe.node("n1").isVerified()).isTrue();
+        assertThat(pendingRepairPeers()).isEmpty();
+        assertThat(cluster.node("n1").isVerified()).isTrue();
     }
 }

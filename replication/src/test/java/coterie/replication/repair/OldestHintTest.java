@@ -8,7 +8,7 @@ import coterie.replication.shard.Event;
 import coterie.replication.transport.message.Gossip;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.table.ShardTable;
@@ -21,111 +21,113 @@ class OldestHintTest {
 
     private static final Slot HINT = new Slot.Hint(new NodeId("n3"), ShardFixture.key(0));
 
-    private final ShardFixture stage = new ShardFixture(3, 8);
+    private final ShardFixture fixture = new ShardFixture(3, 8);
 
-    private long told() {
-        int before = stage.said(ShardFixture.ONE, Gossip.Pong.class).size();
-        stage.one()
+    private long pingForHintAge() {
+        int pongsBefore = fixture.sentBy(ShardFixture.N1, Gossip.Pong.class).size();
+        fixture.n1()
                 .node()
                 .peerListener()
-                .received(
-                        ShardFixture.TWO,
-                        new Gossip.Ping(before, ShardFixture.EPOCH, 0, List.of()));
-        stage.pass(1);
-        List<Gossip.Pong> pongs = stage.said(ShardFixture.ONE, Gossip.Pong.class);
-        assertThat(pongs).hasSize(before + 1);
+                .onMessage(
+                        ShardFixture.N2,
+                        new Gossip.Ping(pongsBefore, ShardFixture.EPOCH, 0, List.of()));
+        fixture.advanceMillis(1);
+        List<Gossip.Pong> pongs = fixture.sentBy(ShardFixture.N1, Gossip.Pong.class);
+        assertThat(pongs).hasSize(pongsBefore + 1);
         return pongs.getLast().oldestHintMillis();
     }
 
-    private void keepHint() {
-        stage.one()
+    private void storeHint() {
+        fixture.n1()
                 .engine()
                 .update(
                         HINT,
-                        new StoreHint(new SharedRecord(ShardFixture.written(1), 3), true),
+                        new StoreHint(
+                                new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3), true),
                         _ -> {});
-        stage.pass(100);
+        fixture.advanceMillis(100);
     }
 
     @Test
-    void aNodeWithoutHintsSaysSo() {
-        assertThat(told()).isEqualTo(Gossip.Pong.NO_HINT);
+    void nodeWithoutHintsReportsNone() {
+        assertThat(pingForHintAge()).isEqualTo(Gossip.Pong.NO_HINT);
     }
 
     @Test
-    void aNodeTellsTheAgeOfItsOldestHint() {
-        told();
-        keepHint();
-        stage.pass(9_900);
+    void nodeReportsTheAgeOfItsOldestHint() {
+        pingForHintAge();
+        storeHint();
+        fixture.advanceMillis(9_900);
 
-        assertThat(told()).isBetween(9_990L, 10_010L + HintAges.TOLERANCE_MILLIS);
-        stage.pass(10_000);
-        assertThat(told()).isBetween(19_990L, 20_010L + HintAges.TOLERANCE_MILLIS);
+        assertThat(pingForHintAge()).isBetween(9_990L, 10_010L + HintAges.TOLERANCE_MILLIS);
+        fixture.advanceMillis(10_000);
+        assertThat(pingForHintAge()).isBetween(19_990L, 20_010L + HintAges.TOLERANCE_MILLIS);
     }
 
     @Test
-    void aNodeWithAHintFromBeforeItsStartDoesNotKnowItsAge() {
-        told();
-        keepHint();
-        stage.restartOne();
+    void hintFromBeforeARestartHasUnknownAge() {
+        pingForHintAge();
+        storeHint();
+        fixture.restartN1();
 
-        assertThat(told()).isEqualTo(HintAges.UNKNOWN);
+        assertThat(pingForHintAge()).isEqualTo(HintAges.UNKNOWN);
     }
 
     @Test
-    void aTombstoneIsCollectedOnceNobodyHasAHintFromBefore() {
-        ShardFixture two = deletedAndCompared();
-        TombstoneCollector collector = two.one().shard().tombstones();
+    void tombstoneIsPurgedOnlyWhenNoMemberHasAnOlderHint() {
+        ShardFixture cluster = clusterWithVerifiedTombstone();
+        TombstoneCollector collector = cluster.n1().shard().tombstoneCollector();
 
         // The other's oldest hint is from before the comparison, however often it says so.
         for (int second = 0; second < 120; second++) {
-            long ageMillis = two.nowNanos() / 1_000_000;
-            hear(two, ageMillis);
-            two.pass(1_000);
+            long ageMillis = cluster.nowNanos() / 1_000_000;
+            reportHintAges(cluster, ageMillis);
+            cluster.advanceMillis(1_000);
         }
-        assertThat(two.diskOfOne().found(ShardTable.RECORDS)).hasSize(1);
+        assertThat(cluster.diskOfN1().recoverableRows(ShardTable.RECORDS)).hasSize(1);
         for (int second = 0; second < 120; second++) {
-            hear(two, HintAges.UNKNOWN);
-            two.pass(1_000);
+            reportHintAges(cluster, HintAges.UNKNOWN);
+            cluster.advanceMillis(1_000);
         }
-        assertThat(two.diskOfOne().found(ShardTable.RECORDS)).hasSize(1);
+        assertThat(cluster.diskOfN1().recoverableRows(ShardTable.RECORDS)).hasSize(1);
 
         for (int second = 0; second < 120; second++) {
-            hear(two, HintAges.UNKNOWN - 1);
-            two.pass(1_000);
+            reportHintAges(cluster, HintAges.UNKNOWN - 1);
+            cluster.advanceMillis(1_000);
         }
-        assertThat(two.diskOfOne().found(ShardTable.RECORDS))
+        assertThat(cluster.diskOfN1().recoverableRows(ShardTable.RECORDS))
                 .as("an age beyond all clocks")
                 .hasSize(1);
 
-        hear(two, HintAges.NONE);
-        collector.heardOldestHint(ShardFixture.TWO, two.nowNanos(), HintAges.NONE);
-        two.pass(10_000);
-        assertThat(two.diskOfOne().found(ShardTable.RECORDS)).isEmpty();
-        assertThat(two.count(Event.TOMBSTONE_COLLECTED)).isEqualTo(2);
+        reportHintAges(cluster, HintAges.NO_HINTS);
+        collector.onOldestHintReported(ShardFixture.N2, cluster.nowNanos(), HintAges.NO_HINTS);
+        cluster.advanceMillis(10_000);
+        assertThat(cluster.diskOfN1().recoverableRows(ShardTable.RECORDS)).isEmpty();
+        assertThat(cluster.count(Event.TOMBSTONE_PURGED)).isEqualTo(2);
     }
 
-    private static void hear(ShardFixture two, long ageOfTwosMillis) {
-        for (ShardFixture.Actors actors : List.of(two.one(), two.two())) {
-            TombstoneCollector collector = actors.shard().tombstones();
-            collector.heardOldestHint(ShardFixture.ONE, two.nowNanos(), HintAges.NONE);
-            collector.heardOldestHint(ShardFixture.TWO, two.nowNanos(), ageOfTwosMillis);
+    private static void reportHintAges(ShardFixture cluster, long secondNodeAgeMillis) {
+        for (ShardFixture.FixtureNode node : List.of(cluster.n1(), cluster.n2())) {
+            TombstoneCollector collector = node.shard().tombstoneCollector();
+            collector.onOldestHintReported(ShardFixture.N1, cluster.nowNanos(), HintAges.NO_HINTS);
+            collector.onOldestHintReported(
+                    ShardFixture.N2, cluster.nowNanos(), secondNodeAgeMillis);
         }
     }
 
     /** A cluster of two that hold the same tombstone, have compared notes, and begin to collect. */
-    private static ShardFixture deletedAndCompared() {
-        ShardFixture two = new ShardFixture(2, 8);
+    private static ShardFixture clusterWithVerifiedTombstone() {
+        ShardFixture cluster = new ShardFixture(2, 8);
         Key key = ShardFixture.key(0);
-        for (ShardFixture.Actors actors : List.of(two.one(), two.two())) {
-            two.store(actors, key, ShardFixture.written(1, Tombstone.TOMBSTONE));
+        for (ShardFixture.FixtureNode node : List.of(cluster.n1(), cluster.n2())) {
+            cluster.store(node, key, ShardFixture.siblingsWithCounter(1, Tombstone.TOMBSTONE));
         }
-        for (ShardFixture.Actors actors : List.of(two.one(), two.two())) {
-            actors.shard().antiEntropy().startRound(1);
-            two.pass(1_000);
-            actors.shard().tombstones().start();
+        for (ShardFixture.FixtureNode node : List.of(cluster.n1(), cluster.n2())) {
+            node.shard().antiEntropy().startRound(1);
+            cluster.advanceMillis(1_000);
+            node.shard().tombstoneCollector().start();
         }
-        assertThat(two.count(Event.EXCHANGE_VERIFIED)).isEqualTo(16);
-        return two;
+        assertThat(cluster.count(Event.REPAIR_SESSION_VERIFIED)).isEqualTo(16);
+        return cluster;
     }
 }

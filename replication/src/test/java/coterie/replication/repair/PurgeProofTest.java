@@ -9,34 +9,35 @@ import org.junit.jupiter.api.Test;
 
 class PurgeProofTest {
 
-    private static final long GRACE = 70;
+    private static final long GRACE_NANOS = 70;
 
     /** Any monotonic clock may be near its wrap. */
-    private static final long START = Long.MAX_VALUE - 200;
+    private static final long START_NANOS = Long.MAX_VALUE - 200;
 
-    private final PurgeProof proof = new PurgeProof(GRACE);
+    private final PurgeProof proof = new PurgeProof(GRACE_NANOS);
 
-    private static RepairSession.Result verified(long commit, long atNanos) {
+    private static RepairSession.Result verifiedSession(long commit, long atNanos) {
         return new RepairSession.Result(
-                RepairSession.Ending.VERIFIED, commit, START + atNanos, 0, 0);
+                RepairSession.Outcome.VERIFIED, commit, START_NANOS + atNanos, 0, 0);
     }
 
-    private void step(
+    private void advanceProof(
             long atNanos,
-            @Nullable Long noHintBefore,
-            RepairSession.@Nullable Result... exchanges) {
-        Long hints = noHintBefore == null ? null : (Long) (START + noHintBefore);
-        proof.step(START + atNanos, Arrays.asList(exchanges), hints);
+            @Nullable Long oldestHintOffsetNanos,
+            RepairSession.@Nullable Result... sessions) {
+        Long oldestHintCreatedNanos =
+                oldestHintOffsetNanos == null ? null : (Long) (START_NANOS + oldestHintOffsetNanos);
+        proof.advance(START_NANOS + atNanos, Arrays.asList(sessions), oldestHintCreatedNanos);
     }
 
     @Test
-    void coversWhatAllReplicasHoldOnceHintsAreGoneAndNothingIsInProgress() {
-        step(100, 99L, verified(7, 10), verified(9, 20));
+    void coversTheLowestVerifiedCommitAfterOldHintsAreGoneAndGraceHasPassed() {
+        advanceProof(100, 99L, verifiedSession(7, 10), verifiedSession(9, 20));
         assertThat(proof.covers(7)).isFalse();
 
-        step(170, 160L, verified(7, 10), verified(9, 20));
+        advanceProof(170, 160L, verifiedSession(7, 10), verifiedSession(9, 20));
         assertThat(proof.covers(7)).isFalse();
-        step(171, 161L, verified(7, 10), verified(9, 20));
+        advanceProof(171, 161L, verifiedSession(7, 10), verifiedSession(9, 20));
 
         assertThat(proof.covers(7)).isTrue();
         assertThat(proof.covers(8)).isFalse();
@@ -45,50 +46,50 @@ class PurgeProofTest {
     @Test
     void coversNothingWhileOneReplicaIsNotVerified() {
         for (long now = 0; now < 1_000; now += 10) {
-            step(now, now, verified(7, 0), null);
+            advanceProof(now, now, verifiedSession(7, 0), null);
         }
 
         assertThat(proof.covers(1)).isFalse();
     }
 
     @Test
-    void coversNothingWhileSomeMemberIsSilentAboutItsHints() {
+    void coversNothingUntilEveryMemberHasReportedItsHints() {
         for (long now = 0; now < 1_000; now += 10) {
-            step(now, null, verified(7, 0));
+            advanceProof(now, null, verifiedSession(7, 0));
         }
 
         assertThat(proof.covers(1)).isFalse();
     }
 
     @Test
-    void coversNothingWhileAHintIsHeldThatMayBeOlder() {
+    void coversNothingWhileAHintFromWithinTheGracePeriodMayExist() {
         for (long now = 0; now < 1_000; now += 10) {
-            step(now, GRACE, verified(7, 0));
+            advanceProof(now, GRACE_NANOS, verifiedSession(7, 0));
         }
 
         assertThat(proof.covers(1)).isFalse();
     }
 
     @Test
-    void keepsWhatItHasProvenWhileItProvesMore() {
-        step(100, 100L, verified(7, 0));
-        step(200, 200L, verified(7, 0));
-        step(210, 210L, verified(20, 205));
+    void provenCommitStaysCoveredDuringTheNextProof() {
+        advanceProof(100, 100L, verifiedSession(7, 0));
+        advanceProof(200, 200L, verifiedSession(7, 0));
+        advanceProof(210, 210L, verifiedSession(20, 205));
 
         assertThat(proof.covers(7)).isTrue();
         assertThat(proof.covers(8)).isFalse();
 
-        step(300, 300L, verified(20, 205));
-        step(400, 400L, verified(20, 205));
+        advanceProof(300, 300L, verifiedSession(20, 205));
+        advanceProof(400, 400L, verifiedSession(20, 205));
         assertThat(proof.covers(20)).isTrue();
     }
 
     @Test
     void aNodeWithoutOtherReplicasStillWaitsForHintsAndGrace() {
-        step(0, 0L);
+        advanceProof(0, 0L);
         assertThat(proof.covers(1)).isFalse();
-        step(80, 80L);
-        step(160, 160L);
+        advanceProof(80, 80L);
+        advanceProof(160, 160L);
 
         assertThat(proof.covers(1)).isTrue();
         assertThat(List.of(proof.covers(Long.MAX_VALUE))).containsExactly(true);

@@ -14,11 +14,11 @@ import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.StoredRecord;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -28,226 +28,234 @@ import org.junit.jupiter.api.Test;
 class RepairLimitsTest {
 
     private static final PartitionId PARTITION = PartitionId.of(0);
-    private static final int MANY = 1_000;
+    private static final int MANY_FAILURES = 1_000;
 
     @Test
-    void noMoreExchangesAreInProgressThanTheirBound() {
-        ShardFixture stage = new ShardFixture(5, 32);
-        assertThat(4 * 32).isGreaterThan(AntiEntropy.MAX_EXCHANGES);
-        stage.distort(_ -> null);
+    void concurrentSessionsAreLimited() {
+        ShardFixture fixture = new ShardFixture(5, 32);
+        assertThat(4 * 32).isGreaterThan(AntiEntropy.MAX_SESSIONS);
+        fixture.rewriteMessagesFromN2(_ -> null);
 
-        stage.one().shard().antiEntropy().startRound(1);
-        stage.pass(1_000);
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.TreeNode.class))
-                .hasSize(AntiEntropy.MAX_EXCHANGES);
+        fixture.n1().shard().antiEntropy().startRound(1);
+        fixture.advanceMillis(1_000);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.TreeNode.class))
+                .hasSize(AntiEntropy.MAX_SESSIONS);
 
-        stage.pass(5_000);
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.TreeNode.class))
+        fixture.advanceMillis(5_000);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.TreeNode.class))
                 .as("those that nobody answered have ended, and the others have begun")
                 .hasSize(4 * 32);
-        stage.pass(10_000);
-        assertThat(stage.one().shard().antiEntropy().status().running()).isFalse();
+        fixture.advanceMillis(10_000);
+        assertThat(fixture.n1().shard().antiEntropy().status().running()).isFalse();
     }
 
     @Test
-    void fewExchangesAreLetOnToWhatCostsAndTheOthersWaitTheirTurn() {
-        ShardFixture stage = new ShardFixture(2, 8);
-        stage.storeAll(stage.two(), IntStream.range(0, 64).mapToObj(ShardFixture::key).toList());
-        stage.distort(message -> message instanceof RepairReply.Versions ? null : message);
+    void sessionsBeyondTheAdmissionLimitWaitBeforeListingKeys() {
+        ShardFixture fixture = new ShardFixture(2, 8);
+        fixture.storeAll(fixture.n2(), IntStream.range(0, 64).mapToObj(ShardFixture::key).toList());
+        fixture.rewriteMessagesFromN2(
+                message -> message instanceof RepairReply.Versions ? null : message);
 
-        stage.one().shard().antiEntropy().startRound(1);
-        stage.pass(1_000);
-        assertThat(partitionsListed(stage)).hasSize(AntiEntropy.MAX_COSTLY);
+        fixture.n1().shard().antiEntropy().startRound(1);
+        fixture.advanceMillis(1_000);
+        assertThat(partitionsListed(fixture)).hasSize(AntiEntropy.MAX_ADMITTED_SESSIONS);
 
-        stage.pass(30_000);
-        assertThat(partitionsListed(stage)).hasSize(8);
+        fixture.advanceMillis(30_000);
+        assertThat(partitionsListed(fixture)).hasSize(8);
     }
 
     @Test
-    void anExchangeThatWaitsForItsTurnHasAskedForItsRootAlone() {
-        ShardFixture stage = new ShardFixture(2, 8);
-        stage.storeAll(stage.two(), IntStream.range(0, 64).mapToObj(ShardFixture::key).toList());
-        stage.distort(message -> message instanceof RepairReply.Versions ? null : message);
+    void sessionAwaitingAdmissionHasRequestedOnlyTheRoot() {
+        ShardFixture fixture = new ShardFixture(2, 8);
+        fixture.storeAll(fixture.n2(), IntStream.range(0, 64).mapToObj(ShardFixture::key).toList());
+        fixture.rewriteMessagesFromN2(
+                message -> message instanceof RepairReply.Versions ? null : message);
 
-        stage.one().shard().antiEntropy().startRound(1);
-        stage.pass(1_000);
+        fixture.n1().shard().antiEntropy().startRound(1);
+        fixture.advanceMillis(1_000);
 
-        List<PartitionId> letOn = partitionsListed(stage);
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.TreeNode.class))
-                .filteredOn(request -> !letOn.contains(request.partition()))
+        List<PartitionId> admitted = partitionsListed(fixture);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.TreeNode.class))
+                .filteredOn(request -> !admitted.contains(request.partition()))
                 .extracting(RepairRequest.TreeNode::level)
                 .containsExactly(0, 0, 0, 0);
     }
 
-    private static List<PartitionId> partitionsListed(ShardFixture stage) {
-        return stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class).stream()
+    private static List<PartitionId> partitionsListed(ShardFixture fixture) {
+        return fixture.sentBy(ShardFixture.N1, RepairRequest.LeafVersions.class).stream()
                 .map(RepairRequest.LeafVersions::partition)
                 .distinct()
                 .toList();
     }
 
     @Test
-    void noMoreLeavesAreComputedAnewForOthersThanTheirBound() {
-        ShardFixture stage = new ShardFixture(2, 8);
-        for (int id = 0; id <= RepairResponder.MAX_REHASHES; id++) {
-            stage.one()
+    void rehashRequestsBeyondTheLimitAreRejected() {
+        ShardFixture fixture = new ShardFixture(2, 8);
+        for (int id = 0; id <= RepairResponder.MAX_CONCURRENT_REHASHES; id++) {
+            fixture.n1()
                     .shard()
                     .serve(
-                            ShardFixture.TWO,
+                            ShardFixture.N2,
                             new RepairRequest.RehashLeaves(
-                                    id, ShardFixture.EPOCH, PARTITION, new LeafRun(0, 0, 9)));
+                                    id, ShardFixture.EPOCH, PARTITION, new LeafSpan(0, 0, 9)));
         }
-        stage.pass(1_000);
+        fixture.advanceMillis(1_000);
 
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.Refused.class))
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.Refused.class))
                 .containsExactly(
                         new PeerReply.Refused(
-                                RepairResponder.MAX_REHASHES,
+                                RepairResponder.MAX_CONCURRENT_REHASHES,
                                 ShardFixture.EPOCH,
                                 Reason.OVERLOADED));
-        assertThat(stage.said(ShardFixture.ONE, RepairReply.Rehashed.class))
-                .hasSize(RepairResponder.MAX_REHASHES);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairReply.Rehashed.class))
+                .hasSize(RepairResponder.MAX_CONCURRENT_REHASHES);
 
-        stage.one()
+        fixture.n1()
                 .shard()
                 .serve(
-                        ShardFixture.TWO,
+                        ShardFixture.N2,
                         new RepairRequest.RehashLeaves(
-                                99, ShardFixture.EPOCH, PARTITION, new LeafRun(0, 0, 9)));
-        stage.pass(1_000);
-        assertThat(stage.said(ShardFixture.ONE, RepairReply.Rehashed.class))
+                                99, ShardFixture.EPOCH, PARTITION, new LeafSpan(0, 0, 9)));
+        fixture.advanceMillis(1_000);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairReply.Rehashed.class))
                 .as("there is room again")
-                .hasSize(RepairResponder.MAX_REHASHES + 1);
+                .hasSize(RepairResponder.MAX_CONCURRENT_REHASHES + 1);
     }
 
     @Test
-    void aStepOfARebuildForWhichTheEngineHadTooMuchToDoIsAskedForAgain() {
-        ShardFixture stage = new ShardFixture(2, 8);
+    void rebuildStepIsRetriedWhenTheEngineIsOverloaded() {
+        ShardFixture fixture = new ShardFixture(2, 8);
         List<Long> rebuilt = new ArrayList<>();
-        int[] asked = new int[1];
-        stage.engineHears(name -> !name.equals("rehash") || asked[0]++ > 0);
+        int[] attempts = new int[1];
+        fixture.setEngineCallFilter(name -> !name.equals("rehash") || attempts[0]++ > 0);
 
-        new TreeRebuild(stage.one().context())
-                .whole(PARTITION, () -> rebuilt.add(stage.nowNanos()));
-        stage.pass(TreeRebuild.RETRY_NANOS / 1_000_000 - 1);
+        new TreeRebuilder(fixture.n1().context())
+                .rebuildPartition(PARTITION, () -> rebuilt.add(fixture.nowNanos()));
+        fixture.advanceMillis(TreeRebuilder.RETRY_NANOS / 1_000_000 - 1);
         assertThat(rebuilt).isEmpty();
-        assertThat(asked[0]).isEqualTo(1);
+        assertThat(attempts[0]).isEqualTo(1);
 
-        stage.pass(1_000);
+        fixture.advanceMillis(1_000);
         assertThat(rebuilt).hasSize(1);
-        stage.pass(10 * TreeRebuild.RETRY_NANOS / 1_000_000);
+        fixture.advanceMillis(10 * TreeRebuilder.RETRY_NANOS / 1_000_000);
         assertThat(rebuilt).hasSize(1);
-        assertThat(asked[0]).as("and no more once it was answered").isEqualTo(2);
+        assertThat(attempts[0]).as("and no more once it was answered").isEqualTo(2);
     }
 
     @Test
-    void anExchangeWithTreesThatAreBeingRebuiltWaitsForThem() {
-        ShardFixture stage = new ShardFixture(2, 8);
+    void sessionWaitsForLocalTreesToBeRebuilt() {
+        ShardFixture fixture = new ShardFixture(2, 8);
         Key key = ShardFixture.key(0);
-        stage.store(stage.one(), key, ShardFixture.written(1));
-        stage.store(stage.two(), key, ShardFixture.written(1));
-        stage.diskOfOne().loseTrees();
-        stage.restartOne();
-        PartitionId partition = stage.ring().partitioner().of(key);
+        fixture.store(fixture.n1(), key, ShardFixture.siblingsWithCounter(1));
+        fixture.store(fixture.n2(), key, ShardFixture.siblingsWithCounter(1));
+        fixture.diskOfN1().loseTrees();
+        fixture.restartN1();
+        PartitionId partition = fixture.ring().partitioner().of(key);
         List<RepairSession.Result> results = new ArrayList<>();
 
         new RepairSession(
-                        stage.one().repair(),
-                        stage.common(partition),
-                        RepairSession.Admission.AT_ONCE,
+                        fixture.n1().newRepairContext(),
+                        fixture.commonRecords(partition),
+                        RepairSession.Admission.UNLIMITED,
                         results::add)
                 .start();
-        stage.pass(1_000);
+        fixture.advanceMillis(1_000);
 
-        assertThat(stage.count(Event.TREE_REBUILT)).isEqualTo(1);
+        assertThat(fixture.count(Event.TREE_REBUILT)).isEqualTo(1);
         assertThat(results)
-                .extracting(RepairSession.Result::ending)
-                .containsExactly(RepairSession.Ending.VERIFIED);
+                .extracting(RepairSession.Result::outcome)
+                .containsExactly(RepairSession.Outcome.VERIFIED);
     }
 
     @Test
-    void aNoteOfMissedHintsThatIsOnItsWayServesForAllOfItsPartitionAndForNoneAfterwards() {
-        ShardFixture stage = new ShardFixture(3, 8);
+    void failedHintsOfAPartitionShareAPendingRepairOnlyWhileItIsBeingWritten() {
+        ShardFixture fixture = new ShardFixture(3, 8);
         List<Key> keys =
                 IntStream.range(0, 200)
                         .mapToObj(ShardFixture::key)
-                        .filter(key -> stage.ring().partitioner().of(key).equals(PARTITION))
+                        .filter(key -> fixture.ring().partitioner().of(key).equals(PARTITION))
                         .toList();
         assertThat(keys).hasSizeGreaterThan(10);
 
-        missAll(stage, keys);
-        assertThat(stage.count(Event.HINT_MISSED)).isEqualTo(1);
-        assertThat(stage.one().engine().owed()).as("the disk failed the note, too").isEmpty();
-        missAll(stage, keys);
-        assertThat(stage.count(Event.HINT_MISSED)).isEqualTo(1);
+        storeHintsWithFailingDisk(fixture, keys);
+        assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(1);
+        assertThat(fixture.n1().engine().pendingRepairs())
+                .as("the disk failed the note, too")
+                .isEmpty();
+        storeHintsWithFailingDisk(fixture, keys);
+        assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(1);
 
-        stage.pass(HintWriter.NOTE_TIMEOUT_NANOS / 1_000_000);
-        missOne(stage, keys.getFirst());
-        assertThat(stage.count(Event.HINT_MISSED)).isEqualTo(2);
-        assertThat(stage.one().engine().owed()).hasSize(1);
+        fixture.advanceMillis(HintWriter.RECORD_REPAIR_TIMEOUT_NANOS / 1_000_000);
+        storeHintWithOneFailedSync(fixture, keys.getFirst());
+        assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(2);
+        assertThat(fixture.n1().engine().pendingRepairs()).hasSize(1);
 
-        missOne(stage, keys.getFirst());
-        assertThat(stage.count(Event.HINT_MISSED))
+        storeHintWithOneFailedSync(fixture, keys.getFirst());
+        assertThat(fixture.count(Event.HINT_NOT_STORED))
                 .as("a note that is stored does not serve for what is missed later")
                 .isEqualTo(3);
     }
 
-    private static void missAll(ShardFixture stage, List<Key> keys) {
-        stage.diskOfOne().failSyncs(MANY);
-        keys.forEach(key -> keep(stage, key));
-        stage.pass(1_000);
-        stage.diskOfOne().mend();
+    private static void storeHintsWithFailingDisk(ShardFixture fixture, List<Key> keys) {
+        fixture.diskOfN1().failSyncs(MANY_FAILURES);
+        keys.forEach(key -> storeHint(fixture, key));
+        fixture.advanceMillis(1_000);
+        fixture.diskOfN1().clearFaults();
     }
 
-    private static void missOne(ShardFixture stage, Key key) {
-        stage.diskOfOne().failSyncs(1);
-        keep(stage, key);
-        stage.pass(1_000);
+    private static void storeHintWithOneFailedSync(ShardFixture fixture, Key key) {
+        fixture.diskOfN1().failSyncs(1);
+        storeHint(fixture, key);
+        fixture.advanceMillis(1_000);
     }
 
-    private static void keep(ShardFixture stage, Key key) {
-        StoredRecord record = new StoredRecord(ShardFixture.written(1), 3, null, true);
-        stage.one().shard().coordinator().hintKeeping().keep(ShardFixture.TWO, key, record);
+    private static void storeHint(ShardFixture fixture, Key key) {
+        StoredRecord record = new StoredRecord(ShardFixture.siblingsWithCounter(1), 3, null, true);
+        fixture.n1().shard().coordinator().hintWriter().store(ShardFixture.N2, key, record);
     }
 
     @Test
-    void countedHintsThatNobodyTakesAreTriedLessAndLessOften() {
-        ShardFixture stage = new ShardFixture(5, 8);
-        Key key = keyWithoutOne(stage);
-        stage.one()
+    void undeliverableHintsThatCountedTowardsWAreRetriedWithBackoff() {
+        ShardFixture fixture = new ShardFixture(5, 8);
+        Key key = keyOwnedByN2ButNotN1(fixture);
+        fixture.n1()
                 .engine()
                 .update(
-                        new Slot.Hint(ShardFixture.TWO, key),
-                        new StoreHint(new SharedRecord(ShardFixture.written(1), 3), true),
+                        new Slot.Hint(ShardFixture.N2, key),
+                        new StoreHint(
+                                new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3), true),
                         _ -> {});
-        stage.ring().members().forEach(member -> stage.one().shard().disconnected(member.id()));
-        stage.pass(HintSettings.DEFAULT.maxAgeMillis() + 1_000);
+        fixture.ring()
+                .members()
+                .forEach(member -> fixture.n1().shard().onDisconnected(member.id()));
+        fixture.advanceMillis(HintSettings.DEFAULT.maxAgeMillis() + 1_000);
         List<Long> triedAtSecond = new ArrayList<>();
-        long beganMillis = stage.wallMillis();
-        stage.engineHears(name -> {
+        long startMillis = fixture.wallMillis();
+        fixture.setEngineCallFilter(name -> {
             if (name.equals("HintScan")) {
-                triedAtSecond.add((stage.wallMillis() - beganMillis) / 1_000);
+                triedAtSecond.add((fixture.wallMillis() - startMillis) / 1_000);
             }
             return true;
         });
 
-        new HintDelivery(stage.one().context()).start();
-        stage.pass(130_000);
+        new HintDelivery(fixture.n1().context()).start();
+        fixture.advanceMillis(130_000);
 
         assertThat(triedAtSecond).containsExactly(0L, 1L, 3L, 7L, 15L, 31L, 61L, 91L, 121L);
-        assertThat(stage.one().engine().hintCounts()).hasSize(1);
-        assertThat(stage.count(Event.HINT_EXPIRED)).isZero();
+        assertThat(fixture.n1().engine().hintBacklogs()).hasSize(1);
+        assertThat(fixture.count(Event.HINT_EXPIRED)).isZero();
     }
 
     /** Of which n2 is to hold a copy, and n1 none. */
-    private static Key keyWithoutOne(ShardFixture stage) {
+    private static Key keyOwnedByN2ButNotN1(ShardFixture fixture) {
         return IntStream.range(0, 1_000)
                 .mapToObj(ShardFixture::key)
                 .filter(key -> {
-                    PartitionId partition = stage.ring().partitioner().of(key);
-                    List<NodeId> primaries = stage.ring().preferenceList(partition, 3).primaries();
-                    return primaries.contains(ShardFixture.TWO)
-                            && !primaries.contains(ShardFixture.ONE);
+                    PartitionId partition = fixture.ring().partitioner().of(key);
+                    List<NodeId> primaries =
+                            fixture.ring().preferenceList(partition, 3).primaries();
+                    return primaries.contains(ShardFixture.N2)
+                            && !primaries.contains(ShardFixture.N1);
                 })
                 .findFirst()
                 .orElseThrow();

@@ -3,7 +3,7 @@ package coterie.replication.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
-import coterie.replication.repair.RepairSession.Ending;
+import coterie.replication.repair.RepairSession.Outcome;
 import coterie.replication.shard.Event;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
@@ -13,7 +13,7 @@ import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.ExpectedVersion;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.table.ShardTable;
@@ -28,150 +28,166 @@ import org.junit.jupiter.api.Test;
 /** What comes of an exchange with a peer that answers garbage, and at the bounds of one. */
 class RepairSessionTest {
 
-    private static final VersionDigest ANY = new VersionDigest(1, 2);
-    private static final int MANY = 300;
-    private static final long AGES_MILLIS = 3_600_000;
-    private static final long ALMOST_OUT_OF_TIMEOUT_MILLIS = 7_000;
+    private static final VersionDigest ARBITRARY_DIGEST = new VersionDigest(1, 2);
+    private static final int MANY_KEYS = 300;
+    private static final long ONE_HOUR_MILLIS = 3_600_000;
+    private static final long JUST_BELOW_TIMEOUT_MILLIS = 7_000;
 
-    private final ShardFixture stage = new ShardFixture(2, 8);
-    private final PartitionId partition = stage.ring().partitioner().of(ShardFixture.key(0));
+    private final ShardFixture fixture = new ShardFixture(2, 8);
+    private final PartitionId partition = fixture.ring().partitioner().of(ShardFixture.key(0));
     private final List<RepairSession.Result> results = new ArrayList<>();
 
     private List<Key> keys(int count) {
-        return stage.keysOf(partition, count);
+        return fixture.keysOf(partition, count);
     }
 
-    private void exchange() {
+    private void startSession() {
         new RepairSession(
-                        stage.one().repair(),
-                        stage.common(partition),
-                        RepairSession.Admission.AT_ONCE,
+                        fixture.n1().newRepairContext(),
+                        fixture.commonRecords(partition),
+                        RepairSession.Admission.UNLIMITED,
                         results::add)
                 .start();
     }
 
     /** The peer says this, and n1 ends the exchange, counts it and changes nothing. */
-    private void assertGarbage(ShardFixture.Distortion lie) {
-        stage.store(stage.one(), keys(1).getFirst(), ShardFixture.written(1));
-        stage.storeAll(stage.two(), keys(4).subList(1, 4));
-        assertChangesNothing(lie, Ending.GARBAGE);
-        assertThat(stage.count(Event.EXCHANGE_MET_GARBAGE)).isEqualTo(1);
+    private void assertRejectedAsInvalid(ShardFixture.MessageRewriter mutation) {
+        fixture.store(fixture.n1(), keys(1).getFirst(), ShardFixture.siblingsWithCounter(1));
+        fixture.storeAll(fixture.n2(), keys(4).subList(1, 4));
+        assertChangesNothing(mutation, Outcome.INVALID_REPLY);
+        assertThat(fixture.count(Event.REPAIR_REPLY_INVALID)).isEqualTo(1);
     }
 
-    private void assertChangesNothing(ShardFixture.Distortion lie, Ending ending) {
-        List<byte[]> before = List.copyOf(stage.diskOfOne().found(ShardTable.RECORDS).values());
-        stage.distort(lie);
+    private void assertChangesNothing(ShardFixture.MessageRewriter mutation, Outcome outcome) {
+        List<byte[]> before =
+                List.copyOf(fixture.diskOfN1().recoverableRows(ShardTable.RECORDS).values());
+        fixture.rewriteMessagesFromN2(mutation);
 
-        exchange();
-        stage.pass(AGES_MILLIS);
+        startSession();
+        fixture.advanceMillis(ONE_HOUR_MILLIS);
 
-        assertThat(results).extracting(RepairSession.Result::ending).containsExactly(ending);
-        assertThat(stage.diskOfOne().found(ShardTable.RECORDS).values())
+        assertThat(results).extracting(RepairSession.Result::outcome).containsExactly(outcome);
+        assertThat(fixture.diskOfN1().recoverableRows(ShardTable.RECORDS).values())
                 .containsExactlyElementsOf(before);
-        assertThat(stage.one().context().calls().size()).isZero();
+        assertThat(fixture.n1().context().pendingCalls().size()).isZero();
     }
 
     /** A peer all of whose leaves seem to differ, so that all of its keys come in one run. */
-    private static ShardFixture.Distortion pages(UnaryOperator<RepairReply.Versions> lie) {
+    private static ShardFixture.MessageRewriter mutatePages(
+            UnaryOperator<RepairReply.Versions> mutation) {
         return message ->
                 switch (message) {
-                    case RepairReply.Versions page -> lie.apply(page);
+                    case RepairReply.Versions page -> mutation.apply(page);
                     case RepairReply.TreeDigests node -> differingEverywhere(node);
                     default -> message;
                 };
     }
 
     private static Message differingEverywhere(RepairReply.TreeDigests node) {
-        List<VersionDigest> children = Collections.nCopies(TreeShape.FAN_OUT, ANY);
+        List<VersionDigest> children = Collections.nCopies(TreeShape.FAN_OUT, ARBITRARY_DIGEST);
         VersionDigest sum = children.stream().reduce(VersionDigest.NONE, VersionDigest::plus);
-        return with(node, sum, children);
+        return withDigests(node, sum, children);
     }
 
-    private static ShardFixture.Distortion digests(UnaryOperator<RepairReply.TreeDigests> lie) {
+    private static ShardFixture.MessageRewriter mutateDigests(
+            UnaryOperator<RepairReply.TreeDigests> mutation) {
         return message ->
-                message instanceof RepairReply.TreeDigests node ? lie.apply(node) : message;
+                message instanceof RepairReply.TreeDigests node ? mutation.apply(node) : message;
     }
 
-    private static RepairReply.Versions with(
+    private static RepairReply.Versions withVersions(
             RepairReply.Versions page, List<ExpectedVersion> versions) {
         return new RepairReply.Versions(page.id(), page.epoch(), versions, page.resumeAfter());
     }
 
-    private static RepairReply.TreeDigests with(
-            RepairReply.TreeDigests node, VersionDigest own, List<VersionDigest> children) {
-        return new RepairReply.TreeDigests(node.id(), node.epoch(), true, own, children);
+    private static RepairReply.TreeDigests withDigests(
+            RepairReply.TreeDigests node, VersionDigest digest, List<VersionDigest> children) {
+        return new RepairReply.TreeDigests(node.id(), node.epoch(), true, digest, children);
     }
 
     @Test
-    void aPeerThatTellsTheTruthIsVerified() {
-        stage.storeAll(stage.two(), keys(3));
+    void sessionWithACorrectPeerVerifiesThePartition() {
+        fixture.storeAll(fixture.n2(), keys(3));
 
-        exchange();
-        stage.pass(5_000);
+        startSession();
+        fixture.advanceMillis(5_000);
 
         assertThat(results)
-                .extracting(RepairSession.Result::ending)
-                .containsExactly(Ending.VERIFIED);
-        assertThat(stage.diskOfOne().found(ShardTable.RECORDS)).hasSize(3);
-        assertThat(stage.count(Event.EXCHANGE_MET_GARBAGE)).isZero();
+                .extracting(RepairSession.Result::outcome)
+                .containsExactly(Outcome.VERIFIED);
+        assertThat(fixture.diskOfN1().recoverableRows(ShardTable.RECORDS)).hasSize(3);
+        assertThat(fixture.count(Event.REPAIR_REPLY_INVALID)).isZero();
     }
 
     @Test
-    void anAnswerOfAnotherKindToARequestForTreesIsGarbage() {
-        assertGarbage(message ->
+    void wrongReplyTypeForATreeRequestIsInvalid() {
+        assertRejectedAsInvalid(message ->
                 message instanceof RepairReply.TreeDigests(var id, var epoch, _, _, _)
                         ? new RepairReply.Rehashed(id, epoch)
                         : message);
     }
 
     @Test
-    void anAnswerOfAnotherKindToARequestForVersionsIsGarbage() {
-        assertGarbage(message ->
+    void wrongReplyTypeForAVersionsRequestIsInvalid() {
+        assertRejectedAsInvalid(message ->
                 message instanceof RepairReply.Versions(var id, var epoch, _, _)
                         ? new RepairReply.Verified(id, epoch, true)
                         : message);
     }
 
     @Test
-    void aNodeWithoutChildrenWhereThereAreSomeIsGarbage() {
-        assertGarbage(digests(node -> with(node, ANY, List.of())));
+    void innerTreeNodeWithoutChildrenIsInvalid() {
+        assertRejectedAsInvalid(
+                mutateDigests(node -> withDigests(node, ARBITRARY_DIGEST, List.of())));
     }
 
     @Test
-    void aNodeThatIsNotTheSumOfItsChildrenIsGarbage() {
-        assertGarbage(digests(node -> with(node, node.own().plus(ANY), node.children())));
+    void treeNodeThatIsNotTheSumOfItsChildrenIsInvalid() {
+        assertRejectedAsInvalid(
+                mutateDigests(node ->
+                        withDigests(node, node.digest().plus(ARBITRARY_DIGEST), node.children())));
     }
 
     @Test
-    void versionsOutOfOrderAreGarbage() {
-        assertGarbage(pages(page -> with(page, page.versions().reversed())));
+    void unorderedVersionsAreInvalid() {
+        assertRejectedAsInvalid(
+                mutatePages(page -> withVersions(page, page.versions().reversed())));
     }
 
     @Test
-    void aVersionThatComesTwiceIsGarbage() {
-        assertGarbage(
-                pages(page -> with(page, Collections.nCopies(2, page.versions().getFirst()))));
+    void duplicateVersionIsInvalid() {
+        assertRejectedAsInvalid(
+                mutatePages(page ->
+                        withVersions(page, Collections.nCopies(2, page.versions().getFirst()))));
     }
 
     @Test
-    void aVersionFromOutsideOfTheLeavesIsGarbage() {
-        assertGarbage(pages(page -> with(page, List.of(new ExpectedVersion(elsewhere(), ANY)))));
+    void versionOutsideTheRequestedLeavesIsInvalid() {
+        assertRejectedAsInvalid(
+                mutatePages(page ->
+                        withVersions(
+                                page,
+                                List.of(
+                                        new ExpectedVersion(
+                                                keyInOtherPartition(), ARBITRARY_DIGEST)))));
     }
 
     @Test
-    void aPageThatLeadsOutOfTheLeavesIsGarbage() {
-        assertGarbage(pages(page -> leadingTo(page, elsewhere())));
+    void resumeKeyOutsideTheRequestedLeavesIsInvalid() {
+        assertRejectedAsInvalid(
+                mutatePages(page -> emptyPageResumingAfter(page, keyInOtherPartition())));
     }
 
     @Test
-    void aPageThatLeadsNowhereIsGarbage() {
-        assertGarbage(pages(page -> leadingTo(page, keys(1).getFirst())));
+    void resumeKeyThatDoesNotAdvanceIsInvalid() {
+        assertRejectedAsInvalid(
+                mutatePages(page -> emptyPageResumingAfter(page, keys(1).getFirst())));
     }
 
     @Test
-    void aPageThatLeadsBehindItsOwnVersionsIsGarbage() {
-        assertGarbage(
-                pages(page ->
+    void resumeKeyBeforeThePagesLastVersionIsInvalid() {
+        assertRejectedAsInvalid(
+                mutatePages(page ->
                         new RepairReply.Versions(
                                 page.id(),
                                 page.epoch(),
@@ -180,177 +196,182 @@ class RepairSessionTest {
     }
 
     @Test
-    void pagesWithoutEndEndWithTheTimeOfAComparison() {
-        List<Key> keys = keys(MANY);
+    void endlessEmptyPagesTimeOutTheComparison() {
+        List<Key> keys = keys(MANY_KEYS);
         assertChangesNothing(
-                pages(page -> {
-                    stage.delayTwo(ALMOST_OUT_OF_TIMEOUT_MILLIS);
-                    Key after = request(page).after();
-                    return leadingTo(page, keys.get(after == null ? 0 : keys.indexOf(after) + 1));
+                mutatePages(page -> {
+                    fixture.delayMessagesFromN2(JUST_BELOW_TIMEOUT_MILLIS);
+                    Key after = requestFor(page).after();
+                    return emptyPageResumingAfter(
+                            page, keys.get(after == null ? 0 : keys.indexOf(after) + 1));
                 }),
-                Ending.TIMED_OUT);
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class))
-                .hasSizeLessThan(MANY)
-                .hasSizeGreaterThan(MANY / 4);
+                Outcome.TIMED_OUT);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.LeafVersions.class))
+                .hasSizeLessThan(MANY_KEYS)
+                .hasSizeGreaterThan(MANY_KEYS / 4);
     }
 
     @Test
-    void keysWithoutEndThatNobodyHoldsAreGarbageBeyondABound() {
-        List<Key> keys = keys(4 * RepairSession.MAX_ABSENT);
+    void tooManyNonexistentKeysAbortTheSession() {
+        List<Key> keys = keys(4 * RepairSession.MAX_ABSENT_KEYS);
         assertChangesNothing(
-                pages(page -> {
-                    Key after = request(page).after();
+                mutatePages(page -> {
+                    Key after = requestFor(page).after();
                     int first = after == null ? 0 : keys.indexOf(after) + 1;
                     int end = Math.min(first + RepairRequest.MAX_VERSIONS, keys.size());
-                    List<ExpectedVersion> invented =
+                    List<ExpectedVersion> nonexistent =
                             keys.subList(first, end).stream()
-                                    .map(key -> new ExpectedVersion(key, ANY))
+                                    .map(key -> new ExpectedVersion(key, ARBITRARY_DIGEST))
                                     .toList();
                     return new RepairReply.Versions(
-                            page.id(), page.epoch(), invented, keys.get(end - 1));
+                            page.id(), page.epoch(), nonexistent, keys.get(end - 1));
                 }),
-                Ending.GARBAGE);
-        assertThat(stage.count(Event.FALSE_REPAIR))
+                Outcome.INVALID_REPLY);
+        assertThat(fixture.count(Event.UNNECESSARY_KEY_REPAIR))
                 .isBetween(
-                        (long) RepairSession.MAX_ABSENT,
-                        (long) RepairSession.MAX_ABSENT + LeafComparison.MAX_DIFFERING);
-        assertThat(stage.count(Event.EXCHANGE_MET_GARBAGE)).isEqualTo(1);
+                        (long) RepairSession.MAX_ABSENT_KEYS,
+                        (long) RepairSession.MAX_ABSENT_KEYS + LeafComparison.MAX_DIFFERING_KEYS);
+        assertThat(fixture.count(Event.REPAIR_REPLY_INVALID)).isEqualTo(1);
     }
 
     @Test
-    void anAnswerOfAnotherKindToAReadLeavesTheTwoDifferent() {
-        stage.storeAll(stage.two(), keys(3));
+    void wrongReplyTypeForAReadLeavesTheReplicasDifferent() {
+        fixture.storeAll(fixture.n2(), keys(3));
         assertChangesNothing(
                 message ->
-                        message instanceof PeerReply.ReadReply held
-                                ? new RepairReply.Rehashed(held.id(), held.epoch())
+                        message instanceof PeerReply.ReadReply reply
+                                ? new RepairReply.Rehashed(reply.id(), reply.epoch())
                                 : message,
-                Ending.DIFFERENT);
+                Outcome.DIFFERENT);
     }
 
     @Test
-    void aPeerThatSaysNothingEndsTheExchange() {
+    void sessionTimesOutWithoutAMatchingReply() {
         assertChangesNothing(
                 message ->
                         message instanceof RepairReply.TreeDigests node
                                 ? new RepairReply.TreeDigests(
-                                        -1, node.epoch(), true, node.own(), node.children())
+                                        -1, node.epoch(), true, node.digest(), node.children())
                                 : message,
-                Ending.TIMED_OUT);
+                Outcome.TIMED_OUT);
     }
 
     @Test
-    void noMoreRunsOfLeavesAreLookedAtThanTheirBound() {
-        List<Key> keys = keys(MANY);
-        stage.storeAll(stage.one(), keys);
-        stage.storeAll(stage.two(), keys);
-        for (int apart = 0; apart < MANY; apart += 6) {
-            stage.store(stage.two(), keys.get(apart), ShardFixture.written(MANY + 1));
+    void concurrentLeafListingsAreLimited() {
+        List<Key> keys = keys(MANY_KEYS);
+        fixture.storeAll(fixture.n1(), keys);
+        fixture.storeAll(fixture.n2(), keys);
+        for (int index = 0; index < MANY_KEYS; index += 6) {
+            fixture.store(
+                    fixture.n2(), keys.get(index), ShardFixture.siblingsWithCounter(MANY_KEYS + 1));
         }
-        stage.distort(message -> message instanceof RepairReply.Versions ? null : message);
+        fixture.rewriteMessagesFromN2(
+                message -> message instanceof RepairReply.Versions ? null : message);
 
-        exchange();
-        stage.pass(1_000);
+        startSession();
+        fixture.advanceMillis(1_000);
 
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class))
-                .hasSize(RepairSession.MAX_RUNS);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.LeafVersions.class))
+                .hasSize(RepairSession.MAX_CONCURRENT_SEARCHES);
     }
 
     @Test
-    void noMoreRequestsForTreesAreInProgressThanTheirBound() {
-        stage.storeAll(stage.two(), keys(MANY));
-        long[] answered = new long[1];
-        stage.distort(message -> {
-            boolean goesOn = message instanceof RepairReply.TreeDigests && answered[0]++ < 17;
-            return goesOn ? message : null;
+    void concurrentTreeRequestsAreLimited() {
+        fixture.storeAll(fixture.n2(), keys(MANY_KEYS));
+        long[] replyCount = new long[1];
+        fixture.rewriteMessagesFromN2(message -> {
+            boolean isDelivered =
+                    message instanceof RepairReply.TreeDigests && replyCount[0]++ < 17;
+            return isDelivered ? message : null;
         });
 
-        exchange();
-        stage.pass(1_000);
+        startSession();
+        fixture.advanceMillis(1_000);
 
         // The root and its children were answered, and then as many wait as may.
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.TreeNode.class))
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.TreeNode.class))
                 .hasSize(17 + TreeComparison.MAX_IN_FLIGHT);
     }
 
     @Test
-    void aComparisonStopsAtItsMostDifferingKeysAndGoesOnBehindThem() {
-        List<Key> keys = keys(MANY);
-        stage.storeAll(stage.two(), keys);
-        List<LeafComparison.Result> lots = new ArrayList<>();
+    void leafComparisonStopsAtTheDifferingKeyLimitAndCanResume() {
+        List<Key> keys = keys(MANY_KEYS);
+        fixture.storeAll(fixture.n2(), keys);
+        List<LeafComparison.Result> batches = new ArrayList<>();
 
-        compare(null, lots);
-        Key last = keys.get(LeafComparison.MAX_DIFFERING - 1);
-        compare(last, lots);
+        compare(null, batches);
+        Key last = keys.get(LeafComparison.MAX_DIFFERING_KEYS - 1);
+        compare(last, batches);
 
-        assertThat(lots)
+        assertThat(batches)
                 .containsExactly(
                         new LeafComparison.Compared(
-                                keys.subList(0, LeafComparison.MAX_DIFFERING), last),
+                                keys.subList(0, LeafComparison.MAX_DIFFERING_KEYS), last),
                         new LeafComparison.Compared(
-                                keys.subList(LeafComparison.MAX_DIFFERING, MANY), null));
+                                keys.subList(LeafComparison.MAX_DIFFERING_KEYS, MANY_KEYS), null));
     }
 
-    private void compare(@Nullable Key after, List<LeafComparison.Result> lots) {
-        int lastLeaf = stage.one().repair().treeShape().leaves() - 1;
+    private void compare(@Nullable Key after, List<LeafComparison.Result> batches) {
+        int lastLeaf = fixture.n1().newRepairContext().treeShape().leafCount() - 1;
         new LeafComparison(
-                        stage.one().repair(),
-                        stage.common(partition),
-                        new LeafComparison.Stretch(new LeafRun(0, 0, lastLeaf), after, null),
-                        lots::add)
+                        fixture.n1().newRepairContext(),
+                        fixture.commonRecords(partition),
+                        new LeafComparison.ComparisonScope(
+                                new LeafSpan(0, 0, lastLeaf), after, null),
+                        batches::add)
                 .start();
-        stage.pass(1_000);
+        fixture.advanceMillis(1_000);
     }
 
     /** As a write in progress, which has reached one of the two. */
     @Test
-    void whatDiffersOnceIsNotRepaired() {
-        stage.store(stage.two(), ShardFixture.key(0), ShardFixture.written(1));
+    void keyThatIsEqualOnRecheckIsNotRepaired() {
+        fixture.store(fixture.n2(), ShardFixture.key(0), ShardFixture.siblingsWithCounter(1));
 
-        exchange();
-        stage.pass(100);
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class)).hasSize(1);
-        stage.store(stage.one(), ShardFixture.key(0), ShardFixture.written(1));
-        stage.pass(5_000);
+        startSession();
+        fixture.advanceMillis(100);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.LeafVersions.class)).hasSize(1);
+        fixture.store(fixture.n1(), ShardFixture.key(0), ShardFixture.siblingsWithCounter(1));
+        fixture.advanceMillis(5_000);
 
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class)).hasSize(2);
-        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Read.class)).isEmpty();
-        assertThat(stage.count(Event.FALSE_REPAIR)).isZero();
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.LeafVersions.class)).hasSize(2);
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerRequest.Read.class)).isEmpty();
+        assertThat(fixture.count(Event.UNNECESSARY_KEY_REPAIR)).isZero();
         assertThat(results)
                 .singleElement()
                 .satisfies(result -> {
-                    assertThat(result.ending()).isEqualTo(Ending.VERIFIED);
-                    assertThat(result.repaired()).isZero();
+                    assertThat(result.outcome()).isEqualTo(Outcome.VERIFIED);
+                    assertThat(result.repairedCount()).isZero();
                 });
     }
 
     @Test
-    void whatDiffersTwiceIsRepaired() {
-        stage.store(stage.two(), ShardFixture.key(0), ShardFixture.written(1));
+    void keyThatStillDiffersOnRecheckIsRepaired() {
+        fixture.store(fixture.n2(), ShardFixture.key(0), ShardFixture.siblingsWithCounter(1));
 
-        exchange();
-        stage.pass(5_000);
+        startSession();
+        fixture.advanceMillis(5_000);
 
-        assertThat(stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class)).hasSize(2);
-        assertThat(results).extracting(RepairSession.Result::repaired).containsExactly(1);
+        assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.LeafVersions.class)).hasSize(2);
+        assertThat(results).extracting(RepairSession.Result::repairedCount).containsExactly(1);
     }
 
-    private Key elsewhere() {
+    private Key keyInOtherPartition() {
         return IntStream.iterate(0, number -> number + 1)
                 .mapToObj(ShardFixture::key)
-                .filter(key -> !stage.ring().partitioner().of(key).equals(partition))
+                .filter(key -> !fixture.ring().partitioner().of(key).equals(partition))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private RepairRequest.LeafVersions request(RepairReply.Versions page) {
-        return stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class).stream()
+    private RepairRequest.LeafVersions requestFor(RepairReply.Versions page) {
+        return fixture.sentBy(ShardFixture.N1, RepairRequest.LeafVersions.class).stream()
                 .filter(request -> request.id() == page.id())
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static RepairReply.Versions leadingTo(RepairReply.Versions page, Key key) {
+    private static RepairReply.Versions emptyPageResumingAfter(RepairReply.Versions page, Key key) {
         return new RepairReply.Versions(page.id(), page.epoch(), List.of(), key);
     }
 }

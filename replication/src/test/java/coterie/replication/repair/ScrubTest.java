@@ -27,26 +27,27 @@ class ScrubTest {
     /** 2 MiB take half a second at the most that it reads, and 16 at the least. */
     @ParameterizedTest
     @CsvSource({"0, 0, 2", "1000, 15, 18"})
-    void itHoldsBackWhileClientsKeepTheShardBusy(int requests, int minSeconds, int maxSeconds) {
-        ShardFixture stage = new ShardFixture(2, 4);
+    void scrubSlowsDownWhileClientsKeepTheShardBusy(
+            int requestsPerSecond, int minSeconds, int maxSeconds) {
+        ShardFixture fixture = new ShardFixture(2, 4);
         for (int i = 0; i < KEYS; i++) {
-            stage.store(
-                    stage.one(),
+            fixture.store(
+                    fixture.n1(),
                     ShardFixture.key(i),
-                    ShardFixture.written(1, new Content("a/b", new byte[VALUE_BYTES])));
+                    ShardFixture.siblingsWithCounter(1, new Content("a/b", new byte[VALUE_BYTES])));
         }
         Scrub scrub =
                 new Scrub(
-                        stage.one().context(),
-                        stage.one().completeness(),
-                        stage.ring().partitioner().all());
-        second(stage, requests);
-        second(stage, requests);
+                        fixture.n1().context(),
+                        fixture.n1().dataLossTracker(),
+                        fixture.ring().partitioner().all());
+        simulateSecond(fixture, requestsPerSecond);
+        simulateSecond(fixture, requestsPerSecond);
         scrub.start();
 
         int seconds = 0;
         while (scrub.status().passes() == 0) {
-            second(stage, requests);
+            simulateSecond(fixture, requestsPerSecond);
             seconds += scrub.status().records() > 0 ? 1 : 0;
         }
 
@@ -54,11 +55,11 @@ class ScrubTest {
         assertThat(seconds).isBetween(minSeconds, maxSeconds);
     }
 
-    private static void second(ShardFixture stage, int requests) {
-        for (int i = 0; i < requests; i++) {
-            stage.one().context().budget().requestTook(1_000_000);
+    private static void simulateSecond(ShardFixture fixture, int requestsPerSecond) {
+        for (int i = 0; i < requestsPerSecond; i++) {
+            fixture.n1().context().budget().recordClientLatency(1_000_000);
         }
-        stage.pass(1_000);
+        fixture.advanceMillis(1_000);
     }
 
     @ParameterizedTest
@@ -66,12 +67,15 @@ class ScrubTest {
     void aBusyShardOfManyGibibytesIsReadInADay(long gibibytes) {
         long steps = (gibibytes << 30) / STEP_BYTES;
 
-        assertThat((double) steps * Scrub.paceNanos(STEP_BYTES, 1.0 / steps) / Scrub.DAY_NANOS)
+        assertThat(
+                        (double) steps
+                                * Scrub.pageDurationNanos(STEP_BYTES, 1.0 / steps)
+                                / Scrub.DAY_NANOS)
                 .isCloseTo(1, within(.001));
     }
 
     @Test
-    void aKeysHashTellsHowFarAPassHasCome() {
+    void keyHashEstimatesTheFractionOfThePartitionScanned() {
         for (int partitions : new int[] {1, 4}) {
             Partitioner partitioner = new Partitioner(partitions);
             PartitionId last = partitioner.all().getLast();
@@ -82,11 +86,13 @@ class ScrubTest {
                             .filter(key -> partitioner.of(key).equals(last))
                             .sorted(Scan.ORDER)
                             .toList();
-            Key quarter = keys.get(keys.size() / 4);
+            Key firstQuartileKey = keys.get(keys.size() / 4);
 
-            assertThat(Scrub.share(range, null, quarter)).isCloseTo(.25, within(.03));
-            assertThat(Scrub.share(range, quarter, null)).isCloseTo(.75, within(.03));
-            assertThat(Scrub.share(range, null, null)).isOne();
+            assertThat(Scrub.fractionBetween(range, null, firstQuartileKey))
+                    .isCloseTo(.25, within(.03));
+            assertThat(Scrub.fractionBetween(range, firstQuartileKey, null))
+                    .isCloseTo(.75, within(.03));
+            assertThat(Scrub.fractionBetween(range, null, null)).isOne();
         }
     }
 }

@@ -14,7 +14,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.ExpectedVersion;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayList;
@@ -30,166 +30,188 @@ class TransferSourceTest {
 
     private static final PartitionId PARTITION = new PartitionId(3);
     private static final NodeId N4 = new NodeId("n4");
-    private static final int MOST = StoredRecord.MAX_COPIES;
+    private static final int MAX_N = StoredRecord.MAX_REPLICA_COUNT;
 
-    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 8);
 
     private Epoch epoch() {
-        return troupe.membership().epoch();
+        return cluster.membership().epoch();
     }
 
-    private void begin() {
-        troupe.start("n4");
-        troupe.join("n4");
+    private void beginJoin() {
+        cluster.start("n4");
+        cluster.join("n4");
     }
 
     /** What n1 says to a request of a node. */
-    private PeerReply ask(String from, RepairRequest<?> request) {
-        int before = troupe.said("n1", PeerReply.class).size();
-        troupe.node("n1").peerListener().received(ScriptedCluster.id(from), request);
-        troupe.pass(10);
-        return troupe.said("n1", PeerReply.class).stream()
+    private PeerReply sendFrom(String from, RepairRequest<?> request) {
+        int before = cluster.sentBy("n1", PeerReply.class).size();
+        cluster.node("n1").peerListener().onMessage(ScriptedCluster.id(from), request);
+        cluster.advanceMillis(10);
+        return cluster.sentBy("n1", PeerReply.class).stream()
                 .skip(before)
                 .filter(reply -> reply.id() == request.id())
                 .findFirst()
                 .orElseThrow();
     }
 
-    private int minCopies() {
-        return troupe.next().preferenceList(PARTITION, MOST).primaries().indexOf(N4) + 1;
+    private int joinerMinReplicaCount() {
+        return cluster.targetRing().preferenceList(PARTITION, MAX_N).primaries().indexOf(N4) + 1;
     }
 
-    private RepairRequest<?> fetch(int minCopies, @Nullable Key after) {
-        return new RepairRequest.FetchRecords(7, epoch(), PARTITION, minCopies, MOST, after);
+    private RepairRequest<?> fetch(int minReplicaCount, @Nullable Key after) {
+        return new RepairRequest.FetchRecords(7, epoch(), PARTITION, minReplicaCount, MAX_N, after);
     }
 
-    private static Key keyOf(ScriptedCluster troupe, PartitionId partition) {
+    private static Key keyOf(ScriptedCluster cluster, PartitionId partition) {
         for (int i = 0; ; i++) {
-            if (troupe.next().partitioner().of(ShardFixture.key(i)).equals(partition)) {
+            if (cluster.targetRing().partitioner().of(ShardFixture.key(i)).equals(partition)) {
                 return ShardFixture.key(i);
             }
         }
     }
 
     @Test
-    void aNewReplicaGetsTheRecordsThatItIsToHoldAndNoOthers() {
-        begin();
-        Key key = keyOf(troupe, PARTITION);
-        troupe.store("n1", key, ShardFixture.written(1), minCopies());
+    void newReplicaReceivesTheRecordsThatItMustHold() {
+        beginJoin();
+        Key key = keyOf(cluster, PARTITION);
+        cluster.store("n1", key, ShardFixture.siblingsWithCounter(1), joinerMinReplicaCount());
 
-        RepairReply.Records records = (RepairReply.Records) ask("n4", fetch(minCopies(), null));
+        RepairReply.Records records =
+                (RepairReply.Records) sendFrom("n4", fetch(joinerMinReplicaCount(), null));
 
         assertThat(records.records())
                 .containsExactly(
-                        new RepairReply.Copy(
-                                key, new SharedRecord(ShardFixture.written(1), minCopies())));
+                        new RepairReply.RecordCopy(
+                                key,
+                                new ReplicatedRecord(
+                                        ShardFixture.siblingsWithCounter(1),
+                                        joinerMinReplicaCount())));
         assertThat(records.resumeAfter()).isNull();
     }
 
     @Test
-    void recordsOfMoreCopiesThanWereAskedForAreLeftOut() {
-        begin();
-        Key key = keyOf(troupe, PARTITION);
-        troupe.store("n1", key, ShardFixture.written(1), MOST);
+    void recordsAboveTheRequestedReplicaCountAreOmitted() {
+        beginJoin();
+        Key key = keyOf(cluster, PARTITION);
+        cluster.store("n1", key, ShardFixture.siblingsWithCounter(1), MAX_N);
         RepairRequest<?> fetch =
-                new RepairRequest.FetchRecords(7, epoch(), PARTITION, minCopies(), MOST - 1, null);
+                new RepairRequest.FetchRecords(
+                        7, epoch(), PARTITION, joinerMinReplicaCount(), MAX_N - 1, null);
 
-        assertThat(((RepairReply.Records) ask("n4", fetch)).records()).isEmpty();
+        assertThat(((RepairReply.Records) sendFrom("n4", fetch)).records()).isEmpty();
     }
 
     @Test
-    void inASettledRingAReplicaGetsTheRecordsThatBothHoldAndNoOthers() {
-        int common = commonCopies();
+    void replicaInASettledRingMayFetchOnlySharedRecords() {
+        int minReplicaCount = sharedMinReplicaCount();
 
-        assertThat(ask("n2", fetch(common, null))).isInstanceOf(RepairReply.Records.class);
-        assertRejected(ask("n2", fetch(common - 1, null)));
-        assertRejected(ask("stranger", fetch(common, null)));
+        assertThat(sendFrom("n2", fetch(minReplicaCount, null)))
+                .isInstanceOf(RepairReply.Records.class);
+        assertRejected(sendFrom("n2", fetch(minReplicaCount - 1, null)));
+        assertRejected(sendFrom("stranger", fetch(minReplicaCount, null)));
     }
 
     /** Of n1 and n2. */
-    private int commonCopies() {
+    private int sharedMinReplicaCount() {
         List<NodeId> replicas =
-                troupe.membership().ring().preferenceList(PARTITION, MOST).primaries();
-        return Math.max(replicas.indexOf(ShardFixture.ONE), replicas.indexOf(ShardFixture.TWO)) + 1;
+                cluster.membership().ring().preferenceList(PARTITION, MAX_N).primaries();
+        return Math.max(replicas.indexOf(ShardFixture.N1), replicas.indexOf(ShardFixture.N2)) + 1;
     }
 
     @ParameterizedTest
     @CsvSource({"1, 0, 1", "1, 1, 0", "200, 1, 200"})
-    void aFewRecordsAmongOthersAreLeftToTheComparison(int wanted, int others, int given) {
-        Partitioner partitioner = troupe.membership().ring().partitioner();
+    void scanIsSkippedWhenFewRecordsMatchAmongNonMatchingOnes(
+            int matching, int nonMatching, int expectedSent) {
+        Partitioner partitioner = cluster.membership().ring().partitioner();
         List<Key> keys =
                 IntStream.range(0, 10_000)
                         .mapToObj(ShardFixture::key)
                         .filter(key -> partitioner.of(key).equals(PARTITION))
                         .toList();
-        for (int i = 0; i < wanted + others; i++) {
-            troupe.store("n1", keys.get(i), ShardFixture.written(1), i < wanted ? MOST : 1);
+        for (int i = 0; i < matching + nonMatching; i++) {
+            cluster.store(
+                    "n1",
+                    keys.get(i),
+                    ShardFixture.siblingsWithCounter(1),
+                    i < matching ? MAX_N : 1);
         }
 
-        RepairReply.Records page = (RepairReply.Records) ask("n2", fetch(commonCopies(), null));
+        RepairReply.Records page =
+                (RepairReply.Records) sendFrom("n2", fetch(sharedMinReplicaCount(), null));
 
-        assertThat(page.records()).hasSize(given);
+        assertThat(page.records()).hasSize(expectedSent);
     }
 
     @Test
     void aNewReplicaGetsRecordsOnlyInTheFirstStepOfItsChange() {
-        assertRejected(ask("n2", fetch(1, null)));
-        begin();
-        troupe.advance();
-        assertRejected(ask("n4", fetch(minCopies(), null)));
-        troupe.cancel();
-        assertRejected(ask("n4", fetch(minCopies(), null)));
+        assertRejected(sendFrom("n2", fetch(1, null)));
+        beginJoin();
+        cluster.advanceRingChange();
+        assertRejected(sendFrom("n4", fetch(joinerMinReplicaCount(), null)));
+        cluster.cancelRingChange();
+        assertRejected(sendFrom("n4", fetch(joinerMinReplicaCount(), null)));
     }
 
     @Test
-    void whoIsToHoldOtherRecordsGetsNone() {
-        begin();
+    void fetchWithWrongReplicaCountSenderOrResumeKeyIsRejected() {
+        beginJoin();
 
-        assertRejected(ask("n4", fetch(minCopies() + 1, null)));
-        assertRejected(ask("stranger", fetch(minCopies(), null)));
-        assertRejected(ask("n4", fetch(minCopies(), keyOf(troupe, new PartitionId(4)))));
-        assertThat(troupe.count(Event.EXCHANGE_REFUSED)).isEqualTo(3);
+        assertRejected(sendFrom("n4", fetch(joinerMinReplicaCount() + 1, null)));
+        assertRejected(sendFrom("stranger", fetch(joinerMinReplicaCount(), null)));
+        assertRejected(
+                sendFrom("n4", fetch(joinerMinReplicaCount(), keyOf(cluster, new PartitionId(4)))));
+        assertThat(cluster.count(Event.REPAIR_REQUEST_REJECTED)).isEqualTo(3);
     }
 
     @Test
-    void aMemberHearsWhichVersionsAreNotHeldJustSo() {
-        Key held = keyOf(troupe, PARTITION);
-        troupe.store("n1", held, ShardFixture.written(1), 3);
-        ExpectedVersion same =
-                ExpectedVersion.of(held, new StoredRecord(ShardFixture.written(1), 3, null, true));
-        ExpectedVersion other =
-                ExpectedVersion.of(held, new StoredRecord(ShardFixture.written(2), 3, null, true));
+    void findMissingReportsVersionsThatAreNotStoredExactly() {
+        Key key = keyOf(cluster, PARTITION);
+        cluster.store("n1", key, ShardFixture.siblingsWithCounter(1), 3);
+        ExpectedVersion storedVersion =
+                ExpectedVersion.of(
+                        key, new StoredRecord(ShardFixture.siblingsWithCounter(1), 3, null, true));
+        ExpectedVersion otherVersion =
+                ExpectedVersion.of(
+                        key, new StoredRecord(ShardFixture.siblingsWithCounter(2), 3, null, true));
 
         RepairReply.Missing missing =
-                (RepairReply.Missing) ask("n2", find(PARTITION, List.of(other, same, other)));
+                (RepairReply.Missing)
+                        sendFrom(
+                                "n2",
+                                findMissing(
+                                        PARTITION,
+                                        List.of(otherVersion, storedVersion, otherVersion)));
 
-        assertThat(missing.which().stream()).containsExactly(0, 2);
+        assertThat(missing.indexes().stream()).containsExactly(0, 2);
     }
 
     @Test
-    void asManyVersionsAsOneRequestMayHoldAreLookedUp() {
-        Key held = keyOf(troupe, PARTITION);
-        ExpectedVersion none = new ExpectedVersion(held, VersionDigest.NONE);
+    void findMissingHandlesTheMaximumNumberOfVersions() {
+        Key key = keyOf(cluster, PARTITION);
+        ExpectedVersion absentVersion = new ExpectedVersion(key, VersionDigest.NONE);
         List<ExpectedVersion> versions = new ArrayList<>();
         for (int i = 0; i < RepairRequest.MAX_VERSIONS; i++) {
-            versions.add(none);
+            versions.add(absentVersion);
         }
 
-        RepairReply.Missing missing = (RepairReply.Missing) ask("n2", find(PARTITION, versions));
+        RepairReply.Missing missing =
+                (RepairReply.Missing) sendFrom("n2", findMissing(PARTITION, versions));
 
-        assertThat(missing.which().cardinality()).isEqualTo(RepairRequest.MAX_VERSIONS);
+        assertThat(missing.indexes().cardinality()).isEqualTo(RepairRequest.MAX_VERSIONS);
     }
 
-    private RepairRequest<?> find(PartitionId partition, List<ExpectedVersion> versions) {
+    private RepairRequest<?> findMissing(PartitionId partition, List<ExpectedVersion> versions) {
         return new RepairRequest.FindMissing(7, epoch(), partition, versions);
     }
 
     @ParameterizedTest
     @CsvSource({"stranger, 3", "n2, 4", "n2, 4000"})
-    void nonsenseAboutVersionsIsRejected(String from, int partition) {
-        ExpectedVersion version = new ExpectedVersion(keyOf(troupe, PARTITION), VersionDigest.NONE);
+    void findMissingFromANonMemberOrForTheWrongPartitionIsRejected(String from, int partition) {
+        ExpectedVersion version =
+                new ExpectedVersion(keyOf(cluster, PARTITION), VersionDigest.NONE);
 
-        assertRejected(ask(from, find(new PartitionId(partition), List.of(version))));
+        assertRejected(sendFrom(from, findMissing(new PartitionId(partition), List.of(version))));
     }
 
     private static void assertRejected(PeerReply reply) {

@@ -11,8 +11,8 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
@@ -28,23 +28,24 @@ class TreeGrowthTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(2, 1);
 
-    private void load(String bucket, String... growing) {
-        cluster.pass(10_000);
+    private void storeKeysAndRepair(String bucket, String... splittingNodes) {
+        cluster.advanceMillis(10_000);
         cluster.splitLeavesAbove(1);
-        for (String node : growing) {
+        for (String node : splittingNodes) {
             cluster.stop(node);
             cluster.start(node);
         }
-        cluster.pass(10_000);
+        cluster.advanceMillis(10_000);
         for (int i = 0; i < KEYS; i++) {
-            Merge merge = new Merge(new SharedRecord(ShardFixture.written(1), 3), false);
+            Merge merge =
+                    new Merge(new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3), false);
             cluster.engine("n1").update(key(bucket, i), merge, _ -> {});
             cluster.engine("n2").update(key(bucket, i), merge, _ -> {});
             if (i % 1_000 == 999) {
-                cluster.pass(100);
+                cluster.advanceMillis(100);
             }
         }
-        cluster.pass(20_000); // until the records are in the tables
+        cluster.advanceMillis(20_000); // until the records are in the tables
         repair("n1");
         repair("n2");
     }
@@ -54,66 +55,66 @@ class TreeGrowthTest {
     }
 
     private void repair(String node) {
-        cluster.forgetMessages();
+        cluster.clearSentMessages();
         cluster.node(node).repair().startRound(_ -> {});
-        cluster.pass(30_000);
+        cluster.advanceMillis(30_000);
     }
 
     private TreeView root(String node) {
         List<TreeView> views = new ArrayList<>();
-        cluster.engine(node).tree(TreeQuery.root(PartitionId.of(0), 1), views::add);
-        cluster.pass(20);
+        cluster.engine(node).readTreeNode(TreeQuery.root(PartitionId.of(0), 1), views::add);
+        cluster.advanceMillis(20);
         assertThat(views.getFirst().trusted()).isTrue();
         return views.getFirst();
     }
 
     /** Changes one key on n2, and returns the leaves that the repairing node has listed. */
-    private List<LeafRun> repairKey(String node, int number) {
-        cluster.store("n2", key("b", number), ShardFixture.written(2), 3);
+    private List<LeafSpan> repairKey(String node, int number) {
+        cluster.store("n2", key("b", number), ShardFixture.siblingsWithCounter(2), 3);
         repair(node);
-        assertThat(cluster.held("n1", key("b", number)).siblings())
-                .isEqualTo(ShardFixture.written(2));
-        assertThat(root("n1").own()).isEqualTo(root("n2").own());
-        return cluster.said(node, LeafVersions.class).stream()
+        assertThat(cluster.readLocal("n1", key("b", number)).siblings())
+                .isEqualTo(ShardFixture.siblingsWithCounter(2));
+        assertThat(root("n1").digest()).isEqualTo(root("n2").digest());
+        return cluster.sentBy(node, LeafVersions.class).stream()
                 .map(LeafVersions::leaves)
                 .distinct()
                 .toList();
     }
 
-    private LeafRun leafOf(int number, int splits) {
+    private LeafSpan leafOf(int number, int splits) {
         int leaf = new TreeShape(new Partitioner(1), splits).leafOf(key("b", number).hash());
-        return new LeafRun(splits, leaf, leaf);
+        return new LeafSpan(splits, leaf, leaf);
     }
 
     @Test
     void splitLeavesNarrowARepairAndSurviveACrashAndAShutdown() {
-        load("b", "n1", "n2");
+        storeKeysAndRepair("b", "n1", "n2");
         assertThat(repairKey("n1", 1)).containsExactly(leafOf(1, 2));
 
-        cluster.shard("n1").drain();
-        cluster.pass(10_000);
+        cluster.shard("n1").requestFlush();
+        cluster.advanceMillis(10_000);
         repairKey("n1", 2);
         long rebuilt = cluster.count(Event.TREE_REBUILT);
         cluster.crash("n1");
         cluster.start("n1");
-        cluster.pass(10_000);
-        cluster.shard("n2").drain();
-        cluster.pass(10_000);
+        cluster.advanceMillis(10_000);
+        cluster.shard("n2").requestFlush();
+        cluster.advanceMillis(10_000);
         cluster.stop("n2");
         cluster.start("n2");
-        cluster.pass(10_000);
+        cluster.advanceMillis(10_000);
 
         assertThat(repairKey("n2", 3)).containsExactly(leafOf(3, 2));
         assertThat(cluster.count(Event.TREE_REBUILT)).isEqualTo(rebuilt);
     }
 
     @Test
-    void aPeerWithoutSplitsIsAskedOnlyWhatVersion020Knows() {
-        load("b", "n1");
+    void peerWithUnsplitTreeReceivesOnlyBackwardCompatibleRequests() {
+        storeKeysAndRepair("b", "n1");
         assertThat(root("n1").splits()).isEqualTo(2);
 
         assertThat(repairKey("n1", 1)).containsExactly(leafOf(1, 0));
-        assertThat(cluster.said("n1", RepairRequest.TreeNode.class))
+        assertThat(cluster.sentBy("n1", RepairRequest.TreeNode.class))
                 .extracting(RepairRequest.TreeNode::kind)
                 .containsOnly(0x10);
         assertThat(repairKey("n2", 2)).containsExactly(leafOf(2, 0));
@@ -121,25 +122,27 @@ class TreeGrowthTest {
 
     @Test
     void aComparisonOfTooManySplitLeavesListsThemInsteadOfTimingOut() {
-        load("b", "n1", "n2");
+        storeKeysAndRepair("b", "n1", "n2");
         for (int i = 0; i < KEYS / 4; i++) {
             cluster.engine("n2")
                     .update(
                             key("b", i),
-                            new Merge(new SharedRecord(ShardFixture.written(2), 3), false),
+                            new Merge(
+                                    new ReplicatedRecord(ShardFixture.siblingsWithCounter(2), 3),
+                                    false),
                             _ -> {});
         }
-        cluster.pass(1_000);
+        cluster.advanceMillis(1_000);
         cluster.delayMessages(20);
         repair("n1");
-        cluster.pass(120_000);
+        cluster.advanceMillis(120_000);
 
-        assertThat(root("n1").own()).isEqualTo(root("n2").own());
+        assertThat(root("n1").digest()).isEqualTo(root("n2").digest());
     }
 
     @Test
     void aLargeCollectionCausesNoSplit() {
-        load("b@", "n1");
+        storeKeysAndRepair("b@", "n1");
 
         assertThat(root("n1").splits()).isZero();
     }

@@ -18,64 +18,65 @@ class ReportingTest {
 
     private static final long TIMEOUT_MILLIS = 100;
 
-    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 8);
 
-    private List<Report> ask(String member) {
-        List<Report> heard = new ArrayList<>();
-        troupe.node("n1")
+    private List<Report> requestReport(String member) {
+        List<Report> reports = new ArrayList<>();
+        cluster.node("n1")
                 .reports()
-                .ask(
+                .requestReport(
                         ScriptedCluster.id(member),
                         "load",
                         TIMEOUT_MILLIS * VirtualTime.MILLI,
-                        heard::add);
-        troupe.pass(2 * TIMEOUT_MILLIS);
-        return heard;
+                        reports::add);
+        cluster.advanceMillis(2 * TIMEOUT_MILLIS);
+        return reports;
     }
 
-    private void reports(String member, String text) {
-        troupe.node(member)
+    private void setReportText(String member, String text) {
+        cluster.node(member)
                 .reports()
-                .answerBy((topic, listener) -> listener.accept(Report.of(topic + text)));
+                .setReporter((topic, listener) -> listener.accept(Report.of(topic + text)));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2"})
-    void eachMemberAnswersForItself(String member) {
-        reports("n1", " of n1");
-        reports("n2", " of n2");
+    void eachMemberServesItsOwnReport(String member) {
+        setReportText("n1", " of n1");
+        setReportText("n2", " of n2");
 
-        assertThat(ask(member)).containsExactly(Report.of("load of " + member));
+        assertThat(requestReport(member)).containsExactly(Report.of("load of " + member));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2"})
-    void aReportThatComesTooLateIsATimeoutAndNothingElse(String member) {
+    void lateReportIsIgnoredAfterTheTimeout(String member) {
         List<Consumer<Report>> waiting = new ArrayList<>();
-        troupe.node(member).reports().answerBy((_, listener) -> waiting.add(listener));
+        cluster.node(member).reports().setReporter((_, listener) -> waiting.add(listener));
 
-        List<Report> heard = ask(member);
+        List<Report> reports = requestReport(member);
         waiting.getFirst().accept(Report.of("late"));
-        troupe.pass(10);
+        cluster.advanceMillis(10);
 
-        assertThat(heard).containsExactly(Report.none(ReplicaState.TIMEOUT));
+        assertThat(reports).containsExactly(Report.unavailable(ReplicaState.TIMEOUT));
     }
 
     @Test
     void aDeadMemberIsUnreachableAndOneWithoutAReporterFails() {
-        troupe.crash("n3");
+        cluster.crash("n3");
 
-        assertThat(ask("n3")).containsExactly(Report.none(ReplicaState.UNREACHABLE));
-        assertThat(ask("n2")).containsExactly(Report.none(ReplicaState.FAILED));
+        assertThat(requestReport("n3"))
+                .containsExactly(Report.unavailable(ReplicaState.UNREACHABLE));
+        assertThat(requestReport("n2")).containsExactly(Report.unavailable(ReplicaState.FAILED));
     }
 
     @Test
     void aReportAboveTheLimitIsNotSent() {
-        String rest = "x".repeat(ReportService.MAX_BYTES - "load".length());
-        reports("n2", rest);
-        reports("n3", rest + "x");
+        String padding = "x".repeat(ReportService.MAX_BYTES - "load".length());
+        setReportText("n2", padding);
+        setReportText("n3", padding + "x");
 
-        assertThat(ask("n2").getFirst().state()).isEqualTo(ReplicaState.OK);
-        assertThat(ask("n3").getFirst().state()).isEqualTo(ReplicaState.FAILED);
+        assertThat(requestReport("n2").getFirst().state()).isEqualTo(ReplicaState.OK);
+        assertThat(requestReport("n3").getFirst().state()).isEqualTo(ReplicaState.FAILED);
     }
 }

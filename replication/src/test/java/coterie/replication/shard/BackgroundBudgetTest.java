@@ -11,20 +11,20 @@ class BackgroundBudgetTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long MILLIS = 1_000_000L;
     private static final int REQUESTS = 400;
-    private static final long USUAL =
-            BackgroundBudget.USUAL_FLOORS * BackgroundBudget.NODE_FLOOR_BYTES_PER_SECOND;
+    private static final long BASE_RATE =
+            BackgroundBudget.BASE_RATE_MULTIPLIER * BackgroundBudget.NODE_FLOOR_BYTES_PER_SECOND;
 
     private final VirtualTime time = new VirtualTime();
     private final Environment clock = new FakeEnvironment(time);
 
     @Test
-    void aFixedRateIsKept() {
+    void fixedRateLimitsThroughput() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
         long waited = 0;
         for (int i = 0; i < 100; i++) {
-            long wait = budget.spend(100);
-            waited += wait;
-            time.advance(wait);
+            long waitNanos = budget.spend(100);
+            waited += waitNanos;
+            time.advanceNanos(waitNanos);
         }
         assertThat(waited).isBetween(10 * SECOND - MILLIS, 10 * SECOND + MILLIS);
     }
@@ -33,8 +33,8 @@ class BackgroundBudgetTest {
     void aShardThatServesOnlyItsPeersStaysBelowALowerCeiling() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         while (clock.nanos() < 60 * SECOND) {
-            budget.servedPeer();
-            time.advance(budget.spend(1 << 20));
+            budget.recordPeerRequest();
+            time.advanceNanos(budget.spend(1 << 20));
         }
 
         assertThat(budget.bytesPerSecond())
@@ -42,13 +42,13 @@ class BackgroundBudgetTest {
     }
 
     @Test
-    void smallWritesGoInBurstsAtTheSameRate() {
+    void smallWritesAreBatchedWithoutChangingTheRate() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
         int waits = 0;
         for (int i = 0; i < 10_000; i++) {
-            long wait = budget.spendOnWrite(1);
-            waits += wait > 0 ? 1 : 0;
-            time.advance(wait);
+            long waitNanos = budget.spendOnWrite(1);
+            waits += waitNanos > 0 ? 1 : 0;
+            time.advanceNanos(waitNanos);
         }
         assertThat(waits).isBetween(495, 505);
         assertThat(clock.nanos())
@@ -56,208 +56,208 @@ class BackgroundBudgetTest {
     }
 
     @Test
-    void whatIsNotSpentIsSavedForASecondAtMost() {
+    void unusedBudgetAccumulatesForAtMostOneSecond() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
-        time.advance(60 * SECOND);
+        time.advanceNanos(60 * SECOND);
         assertThat(budget.spend(1_000)).isZero();
         assertThat(budget.spend(500)).isEqualTo(SECOND / 2);
     }
 
     @Test
-    void noPieceOfWorkIsTooLarge() {
+    void chargeLargerThanTheBucketIsAcceptedAsDebt() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
         assertThat(budget.spend(10_000)).isEqualTo(10 * SECOND);
-        time.advance(10 * SECOND);
+        time.advanceNanos(10 * SECOND);
         assertThat(budget.spend(0)).isZero();
     }
 
     @Test
-    void whatIsWaitedForMakesNoDebtBeyondTheWaitAndForgivesNoOther() {
+    void spendWithMaxWaitCapsItsOwnDebtButKeepsEarlierDebt() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
-        assertThat(budget.spendWithin(1_000, 4 * SECOND)).isEqualTo(SECOND);
-        assertThat(budget.spendWithin(9_000, 4 * SECOND)).isEqualTo(4 * SECOND);
+        assertThat(budget.spendWithMaxWait(1_000, 4 * SECOND)).isEqualTo(SECOND);
+        assertThat(budget.spendWithMaxWait(9_000, 4 * SECOND)).isEqualTo(4 * SECOND);
         assertThat(budget.spend(6_000)).isEqualTo(10 * SECOND);
-        assertThat(budget.spendWithin(1_000, 4 * SECOND)).isEqualTo(4 * SECOND);
+        assertThat(budget.spendWithMaxWait(1_000, 4 * SECOND)).isEqualTo(4 * SECOND);
         assertThat(budget.spend(0)).isEqualTo(10 * SECOND);
     }
 
     @Test
-    void growsWhileWorkWaitsAndClientsFeelNothing() {
+    void rateGrowsWhileWorkWaitsAndClientLatencyIsStable() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS);
+        simulateSecond(budget, 2 * MILLIS);
         for (int i = 0; i < 10; i++) {
-            busySecond(budget, 2 * MILLIS);
+            simulateSecondAtFullBudget(budget, 2 * MILLIS);
         }
-        assertThat(budget.bytesPerSecond()).isGreaterThan(8 * USUAL);
+        assertThat(budget.bytesPerSecond()).isGreaterThan(8 * BASE_RATE);
     }
 
     @Test
-    void doesNotGrowWithoutWork() {
+    void rateDoesNotGrowWithoutBackgroundWork() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         for (int i = 0; i < 10; i++) {
-            second(budget, 2 * MILLIS);
+            simulateSecond(budget, 2 * MILLIS);
         }
-        assertThat(budget.bytesPerSecond()).isEqualTo(USUAL);
+        assertThat(budget.bytesPerSecond()).isEqualTo(BASE_RATE);
     }
 
     @Test
-    void isHalvedEachSecondThatClientsFeelItAndNeverFallsBelowItsFloor() {
+    void rateIsHalvedDownToTheFloorWhileClientLatencyIsHigh() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS);
-        busySecond(budget, 2 * MILLIS);
-        long calm = budget.bytesPerSecond();
+        simulateSecond(budget, 2 * MILLIS);
+        simulateSecondAtFullBudget(budget, 2 * MILLIS);
+        long rateBefore = budget.bytesPerSecond();
 
-        busySecond(budget, 20 * MILLIS);
-        assertThat(budget.bytesPerSecond()).isEqualTo(calm / 2);
+        simulateSecondAtFullBudget(budget, 20 * MILLIS);
+        assertThat(budget.bytesPerSecond()).isEqualTo(rateBefore / 2);
 
         for (int i = 0; i < 3; i++) {
-            busySecond(budget, 200 * MILLIS);
+            simulateSecondAtFullBudget(budget, 200 * MILLIS);
         }
         assertThat(budget.bytesPerSecond()).isEqualTo(BackgroundBudget.NODE_FLOOR_BYTES_PER_SECOND);
     }
 
     @Test
-    void latencyThatABacklogCausesDoesNotSoonCountAsNormal() {
+    void latencyBaselineRisesOnlySlowlyDuringABacklog() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS);
+        simulateSecond(budget, 2 * MILLIS);
         for (int i = 0; i < 60; i++) {
             budget.spendOnWrite(budget.bytesPerSecond() * 9 / 10);
-            second(budget, 20 * MILLIS);
-            assertThat(budget.bytesPerSecond()).isEqualTo(USUAL);
+            simulateSecond(budget, 20 * MILLIS);
+            assertThat(budget.bytesPerSecond()).isEqualTo(BASE_RATE);
         }
 
         // A lasting change in the clients' load must not slow a long transfer for good.
         for (int i = 0; i < 300; i++) {
             budget.spendOnWrite(budget.bytesPerSecond() * 9 / 10);
-            second(budget, 20 * MILLIS);
+            simulateSecond(budget, 20 * MILLIS);
         }
-        assertThat(budget.bytesPerSecond()).isGreaterThan(8 * USUAL);
+        assertThat(budget.bytesPerSecond()).isGreaterThan(8 * BASE_RATE);
     }
 
     @Test
-    void aLongTailDoesNotHideARisingMedian() {
+    void risingMedianLatencyLowersTheRateEvenIfTailLatencyIsUnchanged() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         for (long median : new long[] {2 * MILLIS, 40 * MILLIS}) {
             for (int i = 0; i < REQUESTS / 20; i++) {
-                budget.requestTook(100 * MILLIS);
+                budget.recordClientLatency(100 * MILLIS);
             }
-            busySecond(budget, median);
+            simulateSecondAtFullBudget(budget, median);
         }
-        assertThat(budget.bytesPerSecond()).isLessThan(USUAL);
+        assertThat(budget.bytesPerSecond()).isLessThan(BASE_RATE);
     }
 
     @Test
     void hintsAreSentFasterThanTheShardCoordinatesWrites() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS);
+        simulateSecond(budget, 2 * MILLIS);
         int coordinated = 5_000;
         int sent = 0;
         for (int second = 0; second < 20; second++) {
             for (int i = 0; i < coordinated; i++) {
-                budget.coordinatedWrite(1_024);
-                budget.clientWrote(1_024);
-                budget.requestTook(900 * MILLIS);
+                budget.recordCoordinatedWrite(1_024);
+                budget.recordClientWrite(1_024);
+                budget.recordClientLatency(900 * MILLIS);
             }
             for (long end = time.nanos() + SECOND; time.nanos() < end; sent++) {
-                time.advance(budget.spendOnHint(1_024));
+                time.advanceNanos(budget.spendOnHint(1_024));
             }
         }
         assertThat(sent).isBetween(22 * coordinated, 26 * coordinated);
     }
 
     @Test
-    void aFewRequestsSayNothing() {
+    void tooFewLatencySamplesDoNotLowerTheRate() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS);
-        budget.spend(USUAL);
-        second(budget, 900 * MILLIS, 1);
-        assertThat(budget.bytesPerSecond()).isGreaterThan(USUAL);
+        simulateSecond(budget, 2 * MILLIS);
+        budget.spend(BASE_RATE);
+        simulateSecond(budget, 900 * MILLIS, 1);
+        assertThat(budget.bytesPerSecond()).isGreaterThan(BASE_RATE);
     }
 
     @Test
-    void aBacklogIsWorkedOffFasterThanClientsWriteHoweverSlowTheyAre() {
+    void backlogRepairOutpacesClientWritesDespiteHighLatency() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS);
+        simulateSecond(budget, 2 * MILLIS);
         int writesPerSecond = 5_000;
         int delivered = 0;
         for (int second = 0; second < 20; second++) {
             for (int i = 0; i < writesPerSecond; i++) {
-                budget.clientWrote(1_024);
-                budget.requestTook(900 * MILLIS);
+                budget.recordClientWrite(1_024);
+                budget.recordClientLatency(900 * MILLIS);
             }
             for (long end = time.nanos() + SECOND; time.nanos() < end; delivered++) {
-                time.advance(budget.spendOnWrite(1_024));
+                time.advanceNanos(budget.spendOnWrite(1_024));
             }
         }
-        assertThat(budget.isBusy()).isTrue();
+        assertThat(budget.isShardBusy()).isTrue();
         assertThat(delivered).isBetween(22 * writesPerSecond, 26 * writesPerSecond);
     }
 
     @Test
-    void isAtItsCeilingUntilClientsCome() {
+    void rateIsAtTheCeilingUntilClientRequestsArrive() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 0, 0);
+        simulateSecond(budget, 0, 0);
         assertThat(budget.bytesPerSecond()).isEqualTo(BackgroundBudget.CEILING_BYTES_PER_SECOND);
 
-        second(budget, 2 * MILLIS);
-        assertThat(budget.bytesPerSecond()).isEqualTo(USUAL);
+        simulateSecond(budget, 2 * MILLIS);
+        assertThat(budget.bytesPerSecond()).isEqualTo(BASE_RATE);
     }
 
     @Test
-    void aWriteCostsMoreThanItsBytesUnlessTheRateWasFixedInBytes() {
+    void writeOverheadIsChargedOnlyWithAnAdaptiveRate() {
         BackgroundBudget fixed = new BackgroundBudget(clock, 1_000, 1);
         assertThat(fixed.spendOnWrite(500)).isEqualTo(fixed.spend(0)).isEqualTo(SECOND / 2);
-        BackgroundBudget free = new BackgroundBudget(clock, 0, 1);
-        long writes = free.bytesPerSecond() / BackgroundBudget.WRITE_BYTES + 1;
-        long wait = 0;
+        BackgroundBudget adaptive = new BackgroundBudget(clock, 0, 1);
+        long writes = adaptive.bytesPerSecond() / BackgroundBudget.WRITE_OVERHEAD_BYTES + 1;
+        long waitNanos = 0;
         for (int i = 0; i < writes; i++) {
-            wait = free.spendOnWrite(0);
+            waitNanos = adaptive.spendOnWrite(0);
         }
-        assertThat(wait).isBetween(SECOND - SECOND / 100, SECOND + SECOND / 100);
+        assertThat(waitNanos).isBetween(SECOND - SECOND / 100, SECOND + SECOND / 100);
     }
 
     @Test
     void transfersUseSmallPagesOnlyWhileClientsKeepTheShardBusy() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
-        assertThat(budget.transferPageBytes()).isEqualTo(128 << 10);
-        second(budget, 2 * MILLIS, 10);
-        assertThat(budget.transferPageBytes()).isGreaterThan(1 << 20);
+        simulateSecond(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
+        assertThat(budget.maxTransferPageBytes()).isEqualTo(128 << 10);
+        simulateSecond(budget, 2 * MILLIS, 10);
+        assertThat(budget.maxTransferPageBytes()).isGreaterThan(1 << 20);
     }
 
     @Test
     void aFixedRateKeepsLargeTransferPagesUnderLoad() {
         BackgroundBudget budget = new BackgroundBudget(clock, 100 << 20, 1);
-        second(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
-        assertThat(budget.transferPageBytes()).isGreaterThan(1 << 20);
+        simulateSecond(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
+        assertThat(budget.maxTransferPageBytes()).isGreaterThan(1 << 20);
     }
 
     @Test
-    void neverRisesAboveItsCeiling() {
+    void rateNeverExceedsTheCeiling() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        second(budget, 2 * MILLIS);
+        simulateSecond(budget, 2 * MILLIS);
         for (int i = 0; i < 100; i++) {
-            busySecond(budget, 2 * MILLIS);
+            simulateSecondAtFullBudget(budget, 2 * MILLIS);
         }
         assertThat(budget.bytesPerSecond()).isEqualTo(BackgroundBudget.CEILING_BYTES_PER_SECOND);
     }
 
     /** A second in which background work uses the whole budget. */
-    private void busySecond(BackgroundBudget budget, long nanos) {
+    private void simulateSecondAtFullBudget(BackgroundBudget budget, long latencyNanos) {
         budget.spend(budget.bytesPerSecond());
-        second(budget, nanos);
+        simulateSecond(budget, latencyNanos);
     }
 
     /** A second in which requests take so long, with a few that are slower. */
-    private void second(BackgroundBudget budget, long nanos) {
-        second(budget, nanos, REQUESTS);
+    private void simulateSecond(BackgroundBudget budget, long latencyNanos) {
+        simulateSecond(budget, latencyNanos, REQUESTS);
     }
 
-    private void second(BackgroundBudget budget, long nanos, int requests) {
+    private void simulateSecond(BackgroundBudget budget, long latencyNanos, int requests) {
         for (int i = 0; i < requests; i++) {
-            budget.requestTook(i % 200 == 0 ? 2 * nanos : nanos);
+            budget.recordClientLatency(i % 200 == 0 ? 2 * latencyNanos : latencyNanos);
         }
-        time.advance(SECOND);
+        time.advanceNanos(SECOND);
         budget.spend(0);
     }
 }

@@ -13,14 +13,14 @@ class BackoffTest {
 
     @Test
     void doublesUpToItsLimitAndNeverOverflows() {
-        assertThat(IntStream.range(0, 6).mapToLong(backoff::ceilingNanos))
+        assertThat(IntStream.range(0, 6).mapToLong(backoff::maxDelayNanos))
                 .containsExactly(50L, 100L, 200L, 400L, 800L, 1_000L);
-        assertThat(IntStream.range(5, 200).mapToLong(backoff::ceilingNanos)).containsOnly(1_000L);
+        assertThat(IntStream.range(5, 200).mapToLong(backoff::maxDelayNanos)).containsOnly(1_000L);
     }
 
     @Test
     void spreadsPausesBetweenHalfTheCeilingAndAllOfIt() {
-        assertThat(IntStream.range(0, 1_000).mapToLong(_ -> backoff.nanos(1, random)))
+        assertThat(IntStream.range(0, 1_000).mapToLong(_ -> backoff.jitteredDelayNanos(1, random)))
                 .allMatch(nanos -> nanos >= 50 && nanos <= 100)
                 .contains(50L, 100L);
     }

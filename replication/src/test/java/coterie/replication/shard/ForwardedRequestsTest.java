@@ -2,7 +2,7 @@ package coterie.replication.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.Clock;
+import coterie.replication.testkit.ClockDrift;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
@@ -28,70 +28,70 @@ class ForwardedRequestsTest {
     private final VirtualTime time = new VirtualTime();
     private final FakeEnvironment clock = new FakeEnvironment(time);
     private final Map<Event, Integer> events = new EnumMap<>(Event.class);
-    private final List<Long> carriedOut = new ArrayList<>();
-    private final List<PeerReply> answers = new ArrayList<>();
-    private final ForwardedRequests writes =
+    private final List<Long> executedIds = new ArrayList<>();
+    private final List<PeerReply> replies = new ArrayList<>();
+    private final ForwardedRequests forwardedRequests =
             new ForwardedRequests(
                     clock,
                     event -> events.merge(event, 1, Integer::sum),
-                    ForwardedRequests.MAX_REMEMBERED);
+                    ForwardedRequests.MAX_ENTRIES);
 
     @Test
-    void aDuplicateFindsTheFirstAnswer() {
+    void duplicateReceivesTheCachedReply() {
         forward(1, listener -> listener.accept(FIRST));
         forward(1, listener -> listener.accept(SECOND));
 
-        assertThat(carriedOut).containsExactly(1L);
-        assertThat(answers).containsExactly(FIRST, FIRST);
-        assertThat(events).containsExactly(Map.entry(Event.FORWARD_ANSWERED_AGAIN, 1));
+        assertThat(executedIds).containsExactly(1L);
+        assertThat(replies).containsExactly(FIRST, FIRST);
+        assertThat(events).containsExactly(Map.entry(Event.FORWARD_REPLY_REPEATED, 1));
     }
 
     @Test
-    void aDuplicateOfAWriteInProgressWaitsForItsAnswer() {
+    void duplicateOfARunningWriteSharesItsReply() {
         List<Consumer<PeerReply>> inProgress = new ArrayList<>();
         forward(1, inProgress::add);
         forward(1, inProgress::add);
-        assertThat(answers).isEmpty();
+        assertThat(replies).isEmpty();
 
         inProgress.getFirst().accept(FIRST);
 
-        assertThat(answers).containsExactly(FIRST);
-        assertThat(events).containsExactly(Map.entry(Event.FORWARD_JOINED, 1));
+        assertThat(replies).containsExactly(FIRST);
+        assertThat(events).containsExactly(Map.entry(Event.FORWARD_DUPLICATE_IN_FLIGHT, 1));
     }
 
     @Test
-    void isRememberedForAMinuteAndNoLonger() {
-        clock.setClock(Long.MAX_VALUE - 5, Clock.RIGHT);
+    void entryExpiresAfterOneMinute() {
+        clock.setClock(Long.MAX_VALUE - 5, ClockDrift.NONE);
         forward(1, listener -> listener.accept(FIRST));
-        time.advance(ForwardedRequests.REMEMBERED_NANOS - 1);
+        time.advanceNanos(ForwardedRequests.RETENTION_NANOS - 1);
         forward(1, listener -> listener.accept(FIRST));
-        assertThat(carriedOut).containsExactly(1L);
+        assertThat(executedIds).containsExactly(1L);
 
-        time.advance(1);
+        time.advanceNanos(1);
         forward(1, listener -> listener.accept(FIRST));
-        assertThat(carriedOut).containsExactly(1L, 1L);
+        assertThat(executedIds).containsExactly(1L, 1L);
     }
 
     @Test
-    void pastItsBoundTheOldestIsForgottenEarly() {
-        for (long id = 0; id < ForwardedRequests.MAX_REMEMBERED; id++) {
+    void oldestEntryIsEvictedWhenTheTableIsFull() {
+        for (long id = 0; id < ForwardedRequests.MAX_ENTRIES; id++) {
             forward(id, listener -> listener.accept(FIRST));
         }
         assertThat(events).isEmpty();
 
-        forward(ForwardedRequests.MAX_REMEMBERED, listener -> listener.accept(FIRST));
+        forward(ForwardedRequests.MAX_ENTRIES, listener -> listener.accept(FIRST));
 
-        assertThat(events).containsExactly(Map.entry(Event.FORWARD_FORGOTTEN, 1));
+        assertThat(events).containsExactly(Map.entry(Event.FORWARD_REPLY_EVICTED, 1));
     }
 
     private void forward(long id, Consumer<Consumer<PeerReply>> write) {
-        writes.once(
+        forwardedRequests.executeOnce(
                 PEER,
                 id,
                 listener -> {
-                    carriedOut.add(id);
+                    executedIds.add(id);
                     write.accept(listener);
                 },
-                answers::add);
+                replies::add);
     }
 }

@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 
 class JobQueueTest {
 
-    private final ShardFixture stage = new ShardFixture(2, 8);
+    private final ShardFixture fixture = new ShardFixture(2, 8);
     private final Map<Integer, Consumer<String>> started = new HashMap<>();
     private final List<String> results = new ArrayList<>();
 
     /** Jobs below 10 run until the test ends them. The others end at once. */
     private final JobQueue<Integer, String> jobs =
             new JobQueue<>(
-                    stage.one().shard().context().environment(),
+                    fixture.n1().shard().context().environment(),
                     2,
                     (job, listener) -> {
                         if (job < 10) {
@@ -51,7 +51,7 @@ class JobQueueTest {
         jobs.clear();
         jobs.addAfter(1_000_000, 12);
         started.get(1).accept("ended");
-        stage.pass(2);
+        fixture.advanceMillis(2);
 
         assertThat(results).containsExactly("12 ended");
     }

@@ -24,66 +24,66 @@ class RecentRepliesTest {
 
     private record Origin(NodeId from, long id) {}
 
-    private record Added(long number, long nanos) {}
+    private record ModelEntry(long number, long nanos) {}
 
-    private static final class Both {
-        private final RecentReplies recent = new RecentReplies();
-        private final SequencedMap<Origin, Added> requests = new LinkedHashMap<>();
+    private static final class CacheAndModel {
+        private final RecentReplies cache = new RecentReplies();
+        private final SequencedMap<Origin, ModelEntry> requests = new LinkedHashMap<>();
         private final Map<Long, PeerReply> replies = new HashMap<>();
-        private final List<Long> unanswered = new ArrayList<>();
+        private final List<Long> awaitingReply = new ArrayList<>();
 
         void receive(Origin origin, long nanos) {
-            long found = recent.find(origin.from(), origin.id());
-            Added known = requests.get(origin);
-            if (known == null) {
-                assertThat(found).isEqualTo(RecentReplies.NONE);
-                long number = recent.add(origin.from(), origin.id(), nanos);
-                requests.put(origin, new Added(number, nanos));
-                unanswered.add(number);
+            long found = cache.find(origin.from(), origin.id());
+            ModelEntry expected = requests.get(origin);
+            if (expected == null) {
+                assertThat(found).isEqualTo(RecentReplies.NOT_FOUND);
+                long number = cache.add(origin.from(), origin.id(), nanos);
+                requests.put(origin, new ModelEntry(number, nanos));
+                awaitingReply.add(number);
             } else {
-                assertThat(found).isEqualTo(known.number());
-                assertThat(recent.reply(found)).isEqualTo(replies.get(found));
+                assertThat(found).isEqualTo(expected.number());
+                assertThat(cache.reply(found)).isEqualTo(replies.get(found));
             }
         }
 
         /** Any request may be answered, also one that was forgotten long ago. */
-        void answerOne(SplittableRandom random) {
-            if (!unanswered.isEmpty()) {
-                long number = unanswered.remove(random.nextInt(unanswered.size()));
+        void replyToRandomRequest(SplittableRandom random) {
+            if (!awaitingReply.isEmpty()) {
+                long number = awaitingReply.remove(random.nextInt(awaitingReply.size()));
                 PeerReply reply = new PeerReply.Stored(number, new Epoch(1));
-                recent.answered(number, reply);
+                cache.storeReply(number, reply);
                 replies.put(number, reply);
             }
         }
 
-        void forgetOldest() {
+        void evictOldest() {
             if (!requests.isEmpty()) {
-                assertThat(recent.oldestNanos())
+                assertThat(cache.oldestArrivalNanos())
                         .isEqualTo(requests.pollFirstEntry().getValue().nanos());
-                recent.forgetOldest();
+                cache.evictOldest();
             }
         }
     }
 
     @Test
-    void findsJustWhatIsNotForgottenWithItsOwnReplyWhileItGrowsAndWrapsAround() {
+    void cacheMatchesTheModelWhileItGrowsEvictsAndWrapsAround() {
         Property.forAll(
                 30,
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    int most = random.nextInt(1, IDS);
-                    Both both = new Both();
+                    int maxSize = random.nextInt(1, IDS);
+                    CacheAndModel pair = new CacheAndModel();
                     for (int step = 0; step < STEPS; step++) {
                         NodeId from = new NodeId("n" + random.nextInt(2));
-                        both.receive(new Origin(from, seed + random.nextInt(IDS)), step);
+                        pair.receive(new Origin(from, seed + random.nextInt(IDS)), step);
                         if (random.nextBoolean()) {
-                            both.answerOne(random);
+                            pair.replyToRandomRequest(random);
                         }
-                        if (both.requests.size() > most || random.nextInt(8) == 0) {
-                            both.forgetOldest();
+                        if (pair.requests.size() > maxSize || random.nextInt(8) == 0) {
+                            pair.evictOldest();
                         }
-                        assertThat(both.recent.size()).isEqualTo(both.requests.size());
+                        assertThat(pair.cache.size()).isEqualTo(pair.requests.size());
                     }
                 });
     }

@@ -22,7 +22,7 @@ import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
@@ -40,102 +40,105 @@ class RecordMemoryUsageTest {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final long BEYOND_TIMEOUT_MILLIS = 2_000;
 
-    private final ShardFixture stage = new ShardFixture(2, 4);
-    private final RecordMemoryUsage held = stage.one().context().heldRecords();
-    private final List<ReadOutcome> read = new ArrayList<>();
-    private final List<WriteOutcome> written = new ArrayList<>();
+    private final ShardFixture fixture = new ShardFixture(2, 4);
+    private final RecordMemoryUsage memory = fixture.n1().context().recordMemory();
+    private final List<ReadOutcome> readOutcomes = new ArrayList<>();
+    private final List<WriteOutcome> writeOutcomes = new ArrayList<>();
 
     @BeforeEach
-    void storeAndSilence() {
-        stage.store(
-                stage.one(),
+    void storeRecordAndDropReplies() {
+        fixture.store(
+                fixture.n1(),
                 KEY,
-                ShardFixture.written(1, new Content("a/b", new byte[RECORD_BYTES])));
-        stage.distort(_ -> null);
+                ShardFixture.siblingsWithCounter(1, new Content("a/b", new byte[RECORD_BYTES])));
+        fixture.rewriteMessagesFromN2(_ -> null);
     }
 
-    private void leaveRoomFor(int records) {
-        held.add(NodeSettings.DEFAULT.heldBytes() - (long) records * RECORD_BYTES);
+    private void leaveMemoryFor(int records) {
+        memory.add(NodeSettings.DEFAULT.maxRecordMemoryBytes() - (long) records * RECORD_BYTES);
     }
 
     private void get(Key key, int n) {
         GetRequest request =
                 new GetRequest(
-                        key, null, n, ReplicaCount.Word.ALL, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
-        stage.one().shard().coordinator().get(request, read::add);
+                        key, null, n, ReplicaCount.Symbolic.ALL, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
+        fixture.n1().shard().coordinator().get(request, readOutcomes::add);
     }
 
     private void put(ReplicaCount w) {
         Content value = new Content("a/b", new byte[1]);
         PutRequest request =
                 new PutRequest(KEY, value, null, 2, w, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
-        stage.one().shard().coordinator().put(request, written::add);
+        fixture.n1().shard().coordinator().put(request, writeOutcomes::add);
     }
 
     @Test
-    void theShardsOfANodeShareTheRoom() {
+    void shardsShareOneMemoryLimit() {
         List<RecordMemoryUsage> shards = RecordMemoryUsage.ofShards(2, 10);
 
         shards.getFirst().add(9);
-        assertThat(shards).noneMatch(RecordMemoryUsage::areTooMany);
+        assertThat(shards).noneMatch(RecordMemoryUsage::isLimitReached);
         shards.getLast().add(1);
-        assertThat(shards).allMatch(RecordMemoryUsage::areTooMany);
+        assertThat(shards).allMatch(RecordMemoryUsage::isLimitReached);
     }
 
     @Test
-    void readsBeyondTheRoomAreShed() {
-        leaveRoomFor(3);
+    void readsBeyondTheMemoryLimitAreShed() {
+        leaveMemoryFor(3);
 
         for (int i = 0; i < 5; i++) {
             get(KEY, 2);
         }
-        stage.pass(100);
+        fixture.advanceMillis(100);
 
-        assertThat(read).hasSize(2).containsOnly(Failure.Overloaded.OVERLOADED);
-        assertThat(stage.count(Event.REQUEST_SHED)).isEqualTo(2);
+        assertThat(readOutcomes).hasSize(2).containsOnly(Failure.Overloaded.OVERLOADED);
+        assertThat(fixture.count(Event.REQUEST_SHED)).isEqualTo(2);
     }
 
     /** Where n1 is no replica, it has taken many before the first record comes. */
     @ParameterizedTest
     @CsvSource({"0, true", "1, false"})
-    void aReadIsShedWhenItsRecordComesUnlessThatIsSmall(int bytesLess, boolean isShed) {
+    void readIsShedWhenALargeRecordArrivesAtTheMemoryLimit(
+            int bytesBelowThreshold, boolean isShed) {
         Key key =
                 IntStream.range(2, 100)
                         .mapToObj(ShardFixture::key)
-                        .filter(one ->
-                                ScriptedCluster.primaries(stage.ring(), one, 1)
-                                        .contains(ShardFixture.TWO))
+                        .filter(candidate ->
+                                ScriptedCluster.primaries(fixture.ring(), candidate, 1)
+                                        .contains(ShardFixture.N2))
                         .findFirst()
                         .orElseThrow();
-        Content value = new Content("a/b", new byte[RECORD_BYTES - bytesLess]);
-        stage.store(stage.two(), key, ShardFixture.written(1, value));
-        stage.distort(message -> message);
+        Content value = new Content("a/b", new byte[RECORD_BYTES - bytesBelowThreshold]);
+        fixture.store(fixture.n2(), key, ShardFixture.siblingsWithCounter(1, value));
+        fixture.rewriteMessagesFromN2(message -> message);
         get(key, 1);
 
-        leaveRoomFor(0);
-        stage.pass(100);
+        leaveMemoryFor(0);
+        fixture.advanceMillis(100);
 
-        assertThat(read)
+        assertThat(readOutcomes)
                 .singleElement()
                 .isInstanceOf(isShed ? Failure.Overloaded.class : ReadOutcome.Read.class);
     }
 
     @Test
-    void aReadThatWasShedHoldsNoLaterReply() {
-        ShardFixture three = new ShardFixture(3, 64);
-        NodeId other = new NodeId("n3");
+    void shedReadReservesNoMemoryForALateReply() {
+        ShardFixture threeNodes = new ShardFixture(3, 64);
+        NodeId thirdNode = new NodeId("n3");
         Key key =
                 IntStream.range(0, 1_000)
                         .mapToObj(ShardFixture::key)
-                        .filter(one ->
-                                !ScriptedCluster.primaries(three.ring(), one, 2)
-                                        .contains(ShardFixture.ONE))
+                        .filter(candidate ->
+                                !ScriptedCluster.primaries(threeNodes.ring(), candidate, 2)
+                                        .contains(ShardFixture.N1))
                         .findFirst()
                         .orElseThrow();
-        Siblings large = ShardFixture.written(1, new Content("a/b", new byte[RECORD_BYTES]));
-        three.store(three.two(), key, large);
-        RecordMemoryUsage records = three.one().context().heldRecords();
-        three.one()
+        Siblings large =
+                ShardFixture.siblingsWithCounter(1, new Content("a/b", new byte[RECORD_BYTES]));
+        threeNodes.store(threeNodes.n2(), key, large);
+        RecordMemoryUsage usage = threeNodes.n1().context().recordMemory();
+        threeNodes
+                .n1()
                 .shard()
                 .coordinator()
                 .get(
@@ -143,145 +146,150 @@ class RecordMemoryUsageTest {
                                 key,
                                 null,
                                 2,
-                                ReplicaCount.Word.ALL,
+                                ReplicaCount.Symbolic.ALL,
                                 Quorum.Kind.SLOPPY,
                                 TIMEOUT_NANOS),
-                        read::add);
-        records.add(NodeSettings.DEFAULT.heldBytes());
-        three.pass(10);
-        assertThat(read).containsExactly(Failure.Overloaded.OVERLOADED);
-        records.add(-1);
+                        readOutcomes::add);
+        usage.add(NodeSettings.DEFAULT.maxRecordMemoryBytes());
+        threeNodes.advanceMillis(10);
+        assertThat(readOutcomes).containsExactly(Failure.Overloaded.OVERLOADED);
+        usage.add(-1);
 
-        long id = three.saidTo(other, PeerRequest.Read.class).getFirst().id();
-        three.one()
+        long id = threeNodes.sentTo(thirdNode, PeerRequest.Read.class).getFirst().id();
+        threeNodes
+                .n1()
                 .shard()
-                .take(
-                        other,
+                .receive(
+                        thirdNode,
                         new PeerReply.ReadReply(
-                                id, ShardFixture.EPOCH, new SharedRecord(large, 2), true));
+                                id, ShardFixture.EPOCH, new ReplicatedRecord(large, 2), true));
 
-        assertThat(records.areTooMany()).isFalse();
+        assertThat(usage.isLimitReached()).isFalse();
     }
 
     @Test
-    void noRequestIsTakenUntilThoseThatHoldTheRoomHaveEnded() {
-        leaveRoomFor(1);
+    void requestsAreShedUntilMemoryIsReleased() {
+        leaveMemoryFor(1);
         get(KEY, 2);
-        stage.pass(100);
+        fixture.advanceMillis(100);
 
         get(ShardFixture.key(2), 2);
 
-        assertThat(read).containsExactly(Failure.Overloaded.OVERLOADED);
-        stage.pass(BEYOND_TIMEOUT_MILLIS);
-        assertThat(held.areTooMany()).isFalse();
+        assertThat(readOutcomes).containsExactly(Failure.Overloaded.OVERLOADED);
+        fixture.advanceMillis(BEYOND_TIMEOUT_MILLIS);
+        assertThat(memory.isLimitReached()).isFalse();
     }
 
     @Test
-    void aWriteHoldsItsWholeRecordUntilItEnds() {
-        leaveRoomFor(1);
+    void writeReservesMemoryForItsWholeRecordUntilItEnds() {
+        leaveMemoryFor(1);
 
-        put(ReplicaCount.Word.ALL);
+        put(ReplicaCount.Symbolic.ALL);
 
-        stage.pass(100);
-        assertThat(held.areTooMany()).isTrue();
-        stage.pass(BEYOND_TIMEOUT_MILLIS);
-        assertThat(held.areTooMany()).isFalse();
+        fixture.advanceMillis(100);
+        assertThat(memory.isLimitReached()).isTrue();
+        fixture.advanceMillis(BEYOND_TIMEOUT_MILLIS);
+        assertThat(memory.isLimitReached()).isFalse();
     }
 
     private static ScriptedCluster withStrongKeys(int nodes) {
-        ScriptedCluster troupe = new ScriptedCluster(nodes, 4);
+        ScriptedCluster cluster = new ScriptedCluster(nodes, 4);
         for (int i = 1; i <= nodes; i++) {
             String node = "n" + i;
-            troupe.node(node)
-                    .findDisk(
-                            id -> troupe.agree(new Command.SetDisk(ScriptedCluster.id(node), id)));
+            cluster.node(node)
+                    .loadDiskId(id ->
+                            cluster.applyMetadata(
+                                    new Command.SetDisk(ScriptedCluster.id(node), id)));
         }
-        troupe.pass(20);
-        return troupe;
+        cluster.advanceMillis(20);
+        return cluster;
     }
 
-    private static Node primary(ScriptedCluster troupe, int place) {
-        return troupe.node(
-                ScriptedCluster.primaries(troupe.membership().ring(), KEY, 3).get(place).value());
+    private static Node primary(ScriptedCluster cluster, int position) {
+        return cluster.node(
+                ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3)
+                        .get(position)
+                        .value());
     }
 
-    private static void writeStrongly(Node node) {
+    private static void writeStrongKey(Node node) {
         Content value = new Content("a/b", new byte[RECORD_BYTES]);
         Change write = new Change(Condition.Always.ALWAYS, value, null);
-        node.strongKeys().strong(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
+        node.strongKeys().execute(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
     }
 
     @Test
-    void aStrongReadHoldsItsValueWhileItWaitsForASecondReplica() {
-        ScriptedCluster troupe = withStrongKeys(3);
-        Node first = primary(troupe, 0);
-        writeStrongly(first);
-        troupe.pass(500);
-        troupe.onArrival((_, message) -> !(message instanceof RegisterReply.AcceptorResponse));
-        first.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
+    void strongReadReservesMemoryWhileItWaitsForASecondReplica() {
+        ScriptedCluster cluster = withStrongKeys(3);
+        Node first = primary(cluster, 0);
+        writeStrongKey(first);
+        cluster.advanceMillis(500);
+        cluster.setMessageFilter(
+                (_, message) -> !(message instanceof RegisterReply.AcceptorResponse));
+        first.recordMemory(0).add(NodeSettings.DEFAULT.maxRecordMemoryBytes() - RECORD_BYTES);
 
         first.strongKeys()
-                .strong(
+                .execute(
                         new StrongRequest(KEY, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
                         _ -> {});
 
-        troupe.pass(10);
-        assertThat(first.heldRecords(0).areTooMany()).isTrue();
-        troupe.pass(10_000);
-        assertThat(first.heldRecords(0).areTooMany()).isFalse();
+        cluster.advanceMillis(10);
+        assertThat(first.recordMemory(0).isLimitReached()).isTrue();
+        cluster.advanceMillis(10_000);
+        assertThat(first.recordMemory(0).isLimitReached()).isFalse();
     }
 
     @Test
-    void aStrongWriteHoldsNoValueOnceOnlyItsLastReplicaIsLate() {
-        ScriptedCluster troupe = withStrongKeys(3);
-        Node second = primary(troupe, 1);
-        writeStrongly(second);
-        troupe.pass(500);
-        troupe.silence(primary(troupe, 0).self().value());
-        second.peerListener().connected(primary(troupe, 0).self());
-        second.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
-        long prepares = troupe.count(Event.STRONG_PREPARE);
+    void strongWriteReleasesMemoryWithoutWaitingForItsLastReplica() {
+        ScriptedCluster cluster = withStrongKeys(3);
+        Node second = primary(cluster, 1);
+        writeStrongKey(second);
+        cluster.advanceMillis(500);
+        cluster.isolate(primary(cluster, 0).self().value());
+        second.peerListener().onConnected(primary(cluster, 0).self());
+        second.recordMemory(0).add(NodeSettings.DEFAULT.maxRecordMemoryBytes() - RECORD_BYTES);
+        long prepares = cluster.count(Event.STRONG_PREPARE);
 
-        writeStrongly(second);
+        writeStrongKey(second);
 
-        int millisHeld = 0;
+        int millisAtMemoryLimit = 0;
         for (int millis = 0; millis < 1_000; millis++) {
-            troupe.pass(1);
-            millisHeld += second.heldRecords(0).areTooMany() ? 1 : 0;
+            cluster.advanceMillis(1);
+            millisAtMemoryLimit += second.recordMemory(0).isLimitReached() ? 1 : 0;
         }
-        assertThat(millisHeld).as("only during its two phases").isBetween(1, 20);
-        assertThat(troupe.count(Event.STRONG_PREPARE)).isGreaterThan(prepares);
+        assertThat(millisAtMemoryLimit).as("only during its two phases").isBetween(1, 20);
+        assertThat(cluster.count(Event.STRONG_PREPARE)).isGreaterThan(prepares);
     }
 
     @Test
-    void aWriteThatFindsNoRoomAtItsTurnIsShedAndHasDoneNothing() {
-        put(ReplicaCount.Word.ALL);
+    void queuedWriteIsShedWithoutReplicationWhenMemoryRunsOut() {
+        put(ReplicaCount.Symbolic.ALL);
 
-        leaveRoomFor(0);
-        stage.pass(100);
+        leaveMemoryFor(0);
+        fixture.advanceMillis(100);
 
-        assertThat(written).containsExactly(Failure.Overloaded.OVERLOADED);
-        assertThat(stage.said(ShardFixture.ONE, WriteRequest.Replicate.class)).isEmpty();
+        assertThat(writeOutcomes).containsExactly(Failure.Overloaded.OVERLOADED);
+        assertThat(fixture.sentBy(ShardFixture.N1, WriteRequest.Replicate.class)).isEmpty();
     }
 
     @Test
-    void anAnsweredWriteWaitsForTheLateReplicaWhileHalfOfTheRoomIsFree() {
-        put(ReplicaCount.Word.ONE);
-        stage.pass(100);
+    void acknowledgedWriteWaitsForALateReplicaBelowHalfTheMemoryLimit() {
+        put(ReplicaCount.Symbolic.ONE);
+        fixture.advanceMillis(100);
 
-        assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);
-        assertThat(stage.one().engine().hintCounts()).isEmpty();
+        assertThat(writeOutcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
+        assertThat(fixture.n1().engine().hintBacklogs()).isEmpty();
     }
 
     @Test
-    void beyondThatItLeavesAHintAtOnce() {
-        leaveRoomFor(1);
+    void acknowledgedWriteStoresAHintImmediatelyAboveHalfTheMemoryLimit() {
+        leaveMemoryFor(1);
 
-        put(ReplicaCount.Word.ONE);
-        stage.pass(100);
+        put(ReplicaCount.Symbolic.ONE);
+        fixture.advanceMillis(100);
 
-        assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);
-        assertThat(held.areTooMany()).isFalse();
-        assertThat(stage.one().engine().hintCounts()).hasSize(1);
+        assertThat(writeOutcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
+        assertThat(memory.isLimitReached()).isFalse();
+        assertThat(fixture.n1().engine().hintBacklogs()).hasSize(1);
     }
 }

@@ -19,7 +19,7 @@ class LargeCollectionTest {
     @ValueSource(booleans = {false, true})
     @Tag("ci")
     void aCollectionOfSeveralPagesIsRepairedMovedAndPurged(boolean isStrong) {
-        run(isStrong, 1_200);
+        assertCollectionIsRepairedMovedAndPurged(isStrong, 1_200);
     }
 
     @ParameterizedTest
@@ -27,43 +27,56 @@ class LargeCollectionTest {
     @Tag("long")
     @Tag("collections")
     void aHugeCollectionIsRepairedMovedAndPurged(boolean isStrong) {
-        run(isStrong, Integer.getInteger("collection.keys", 100_000));
+        assertCollectionIsRepairedMovedAndPurged(
+                isStrong, Integer.getInteger("collection.keys", 100_000));
     }
 
-    private static void run(boolean isStrong, int keys) {
-        RangeCluster at = new RangeCluster(isStrong, RangeFault.NONE);
-        ShardTable index = isStrong ? ShardTable.CELL_LISTING : ShardTable.LISTING;
-        int shared = keys - keys / 100;
-        at.storeAll(0, shared, 1, "v", at.a, at.b, at.c);
-        at.storeAll(shared, keys, 1, "v", at.a, at.b);
-        repairUntil(at, index, keys, at.c);
+    private static void assertCollectionIsRepairedMovedAndPurged(boolean isStrong, int keyCount) {
+        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE);
+        ShardTable index = isStrong ? ShardTable.REGISTER_LISTING : ShardTable.LISTING;
+        int keysOnAllReplicas = keyCount - keyCount / 100;
+        cluster.storeAll(
+                0, keysOnAllReplicas, 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
+        cluster.storeAll(keysOnAllReplicas, keyCount, 1, "v", cluster.primaryA, cluster.primaryB);
+        repairUntilRowCount(cluster, index, keyCount, cluster.primaryC);
 
-        at.join();
-        at.finishChange();
-        assertThat(at.nodes.disk("n5").found(index).size()).isEqualTo(keys);
-        at.nodes.crash(at.c);
-        assertThat(at.values(at.a, RangeRequest.MAX_LIMIT).size()).isEqualTo(keys);
+        cluster.beginReplacingReplicaC();
+        cluster.finishRingChange();
+        assertThat(cluster.nodes.disk("n5").recoverableRows(index).size()).isEqualTo(keyCount);
+        cluster.nodes.crash(cluster.primaryC);
+        assertThat(cluster.readValues(cluster.primaryA, RangeRequest.MAX_LIMIT).size())
+                .isEqualTo(keyCount);
 
-        at.storeAll(0, keys, isStrong ? 1_000_000 : 2, null, at.a, at.b, "n5");
-        repairUntil(at, index, 0, at.a, at.b, "n5");
+        cluster.storeAll(
+                0,
+                keyCount,
+                isStrong ? 1_000_000 : 2,
+                null,
+                cluster.primaryA,
+                cluster.primaryB,
+                "n5");
+        repairUntilRowCount(cluster, index, 0, cluster.primaryA, cluster.primaryB, "n5");
     }
 
-    private static void repairUntil(RangeCluster at, ShardTable index, int rows, String... nodes) {
+    private static void repairUntilRowCount(
+            RangeCluster cluster, ShardTable index, int expectedRowCount, String... nodes) {
         BooleanSupplier isDone =
                 () ->
                         Stream.of(nodes)
-                                .allMatch(node -> at.nodes.disk(node).found(index).size() == rows);
+                                .allMatch(node ->
+                                        cluster.nodes.disk(node).recoverableRows(index).size()
+                                                == expectedRowCount);
         for (int round = 0; round < 1_000 && !isDone.getAsBoolean(); round++) {
-            for (Member member : at.nodes.membership().ring().members()) {
-                at.nodes.node(member.id().value()).repair().startRound(_ -> {});
+            for (Member member : cluster.nodes.membership().ring().members()) {
+                cluster.nodes.node(member.id().value()).repair().startRound(_ -> {});
             }
             for (int second = 0; second < 30; second++) {
-                at.nodes.pass(1_000);
-                at.nodes.forgetMessages();
+                cluster.nodes.advanceMillis(1_000);
+                cluster.nodes.clearSentMessages();
             }
         }
         assertThat(List.of(nodes))
-                .map(node -> at.nodes.disk(node).found(index).size())
-                .containsOnly(rows);
+                .map(node -> cluster.nodes.disk(node).recoverableRows(index).size())
+                .containsOnly(expectedRowCount);
     }
 }

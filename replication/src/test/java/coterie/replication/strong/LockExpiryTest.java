@@ -26,11 +26,11 @@ class LockExpiryTest {
     private static final LockName NAME = new LockName("jobs/nightly:1");
     private static final Duration TTL = Duration.ofSeconds(2);
 
-    private final ScriptedCluster troupe = StrongScriptedCluster.founded(4);
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(4);
     private final RandomGenerator random = new SplittableRandom(1);
 
     /** Each request has its own {@link Locks}, whose clock stands still. */
-    private LockOutcome ask(String node, LockRequest request) {
+    private LockOutcome execute(String node, LockRequest request) {
         LockPort port =
                 new LockPort() {
                     @Override
@@ -44,47 +44,48 @@ class LockExpiryTest {
                     }
 
                     @Override
-                    public void after(long delayNanos, Runnable task) {
+                    public void schedule(long delayNanos, Runnable task) {
                         throw new AssertionError("no request waits");
                     }
 
                     @Override
-                    public void strong(StrongRequest strong, Consumer<StrongOutcome> listener) {
-                        troupe.node(node).strongKeys().strong(strong, listener);
+                    public void execute(
+                            StrongRequest strongRequest, Consumer<StrongOutcome> listener) {
+                        cluster.node(node).strongKeys().execute(strongRequest, listener);
                     }
                 };
         List<LockOutcome> outcomes = new ArrayList<>();
         new Locks(port)
                 .request(request, StrongScriptedCluster.TIMEOUT_NANOS, () -> true, outcomes::add);
-        return StrongScriptedCluster.first(troupe, outcomes);
+        return StrongScriptedCluster.awaitOutcome(cluster, outcomes);
     }
 
-    private LockOutcome take(String node, String owner) {
-        return ask(node, new LockRequest.Take(NAME, owner, TTL, Duration.ZERO));
+    private LockOutcome acquire(String node, String owner) {
+        return execute(node, new LockRequest.Acquire(NAME, owner, TTL, Duration.ZERO));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2", "n3", "n4"})
     void theFirstRequestAfterTheExpiryGetsTheLock(String node) {
-        assertThat(take("n1", "ann")).isEqualTo(new LockOutcome.Held(1, TTL));
+        assertThat(acquire("n1", "ann")).isEqualTo(new LockOutcome.Held(1, TTL));
 
-        troupe.pass(2_100);
+        cluster.advanceMillis(2_100);
 
-        assertThat(take(node, "bob")).isEqualTo(new LockOutcome.Held(2, TTL));
+        assertThat(acquire(node, "bob")).isEqualTo(new LockOutcome.Held(2, TTL));
     }
 
     @Test
-    void aRenewalRestartsTheTimeOnEveryReplica() {
-        take("n1", "ann");
-        troupe.pass(1_500);
-        ask("n2", new LockRequest.Renew(NAME, 1));
+    void renewalRestartsTheTtlOnEveryReplica() {
+        acquire("n1", "ann");
+        cluster.advanceMillis(1_500);
+        execute("n2", new LockRequest.Renew(NAME, 1));
 
-        troupe.pass(1_900);
-        assertThat(take("n3", "bob")).isEqualTo(new LockOutcome.Locked("ann"));
-        assertThat(ask("n4", new LockRequest.Show(NAME)))
+        cluster.advanceMillis(1_900);
+        assertThat(acquire("n3", "bob")).isEqualTo(new LockOutcome.Locked("ann"));
+        assertThat(execute("n4", new LockRequest.Inspect(NAME)))
                 .isEqualTo(new LockOutcome.Holder("ann", 1, TTL));
 
-        troupe.pass(200);
-        assertThat(ask("n4", new LockRequest.Show(NAME))).isEqualTo(LockOutcome.Free.FREE);
+        cluster.advanceMillis(200);
+        assertThat(execute("n4", new LockRequest.Inspect(NAME))).isEqualTo(LockOutcome.Free.FREE);
     }
 }

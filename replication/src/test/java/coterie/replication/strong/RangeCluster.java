@@ -26,7 +26,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.version.Actor;
 import coterie.storage.version.Content;
@@ -48,32 +48,34 @@ final class RangeCluster {
 
     static final String BUCKET = "~items@";
 
-    final ScriptedCluster nodes = StrongScriptedCluster.founded(4);
+    final ScriptedCluster nodes = StrongScriptedCluster.bootstrap(4);
     final PartitionId partition = nodes.membership().ring().partitioner().of(key(""));
-    final String a = replica(0);
-    final String b = replica(1);
-    final String c = replica(2);
-    final String d = replica(3);
-    BiPredicate<String, Message> loses = (_, _) -> false;
+    final String primaryA = replica(0);
+    final String primaryB = replica(1);
+    final String primaryC = replica(2);
+    final String nonPrimary = replica(3);
+    BiPredicate<String, Message> shouldDrop = (_, _) -> false;
 
     private final boolean isStrong;
     private final RangeFault fault;
-    private final Map<Long, NodeId> asked = new HashMap<>();
-    private @Nullable RangePage nearest;
+    private final Map<Long, NodeId> originalRecipients = new HashMap<>();
+    private @Nullable RangePage firstPage;
 
     RangeCluster(boolean isStrong, RangeFault fault) {
         this.isStrong = isStrong;
         this.fault = fault;
-        nodes.agree(
+        nodes.applyMetadata(
                 new Command.SetLease(
-                        LeaseMetadata.DEFAULT.heldNanos(), nodes.membership().epoch()));
+                        LeaseMetadata.DEFAULT.durationNanos(), nodes.membership().epoch()));
         // The sweeps after a start would repair the differences that a test sets up.
-        nodes.pass(15_000);
-        nodes.onArrival(this::arrives);
+        nodes.advanceMillis(15_000);
+        nodes.setMessageFilter(this::filterMessage);
     }
 
-    String replica(int place) {
-        return ScriptedCluster.list(nodes.membership().ring(), key("")).get(place).value();
+    String replica(int index) {
+        return ScriptedCluster.possibleReplicas(nodes.membership().ring(), key(""))
+                .get(index)
+                .value();
     }
 
     static Key key(String name) {
@@ -84,25 +86,25 @@ final class RangeCluster {
         return new Content("text/plain", text.getBytes(UTF_8));
     }
 
-    private boolean arrives(NodeId to, Message message) {
-        if (loses.test(to.value(), message)) {
+    private boolean filterMessage(NodeId to, Message message) {
+        if (shouldDrop.test(to.value(), message)) {
             return false;
         }
-        if (fault == RangeFault.OLD_LIST && message instanceof ReadRange) {
-            asked.put(message.id(), to);
-            nodes.node(c).peerListener().received(nodes.senderOf(message), message);
+        if (fault == RangeFault.QUERIES_FORMER_REPLICA && message instanceof ReadRange) {
+            originalRecipients.put(message.id(), to);
+            nodes.node(primaryC).peerListener().onMessage(nodes.senderOf(message), message);
             return false;
         }
         Message reply =
-                fault == RangeFault.EMPTY_COUNTS && message instanceof PeerReply.Refused
+                fault == RangeFault.COUNTS_WIPED_REPLICA && message instanceof PeerReply.Refused
                         ? new RangePage(message.id(), message.epoch(), List.of(), false, false)
                         : message;
         if (fault != RangeFault.NONE && reply instanceof RangePage page) {
-            NodeId from = asked.getOrDefault(page.id(), nodes.senderOf(message));
-            nearest = nearest == null ? page : nearest;
+            NodeId from = originalRecipients.getOrDefault(page.id(), nodes.senderOf(message));
+            firstPage = firstPage == null ? page : firstPage;
             nodes.node(to.value())
                     .peerListener()
-                    .received(from, fault.alter(page, nearest, nodes.engine(from.value())));
+                    .onMessage(from, fault.alter(page, firstPage, nodes.engine(from.value())));
             return false;
         }
         return true;
@@ -120,19 +122,19 @@ final class RangeCluster {
                 new RecentWrites(List.of(), Ballot.NONE));
     }
 
-    void tell(String node, String name, AcceptorRequest request) {
+    void sendToAcceptor(String node, String name, AcceptorRequest request) {
         nodes.node(node)
                 .peerListener()
-                .received(
-                        id(d),
-                        new RegisterRequest.Ask(
+                .onMessage(
+                        id(nonPrimary),
+                        new RegisterRequest.AcceptorCall(
                                 0, nodes.membership().epoch(), key(name), request, 5_000));
     }
 
     /** Stores a version of a key on these replicas only. A null value is a delete. */
     void store(String name, int version, @Nullable String value, String... replicas) {
         send(name, version, value, replicas);
-        nodes.pass(10);
+        nodes.advanceMillis(10);
     }
 
     /** Stores keys with consecutive numbers as names. */
@@ -140,9 +142,9 @@ final class RangeCluster {
         for (int i = from; i < to; i++) {
             send(Integer.toString(10_000_000 + i), version, value, replicas);
             if (i % 500 == 0 || i == to - 1) {
-                nodes.pass(50);
+                nodes.advanceMillis(50);
                 if (fault == RangeFault.NONE) {
-                    nodes.forgetMessages();
+                    nodes.clearSentMessages();
                 }
             }
         }
@@ -161,7 +163,7 @@ final class RangeCluster {
         }
         for (String node : replicas) {
             if (isStrong) {
-                tell(
+                sendToAcceptor(
                         node,
                         name,
                         new AcceptorRequest.Accept(
@@ -169,8 +171,8 @@ final class RangeCluster {
             } else {
                 nodes.engine(node)
                         .update(
-                                new Slot.Own(key(name)),
-                                new Merge(new SharedRecord(siblings, 3), false),
+                                new Slot.LocalReplica(key(name)),
+                                new Merge(new ReplicatedRecord(siblings, 3), false),
                                 _ -> {});
             }
         }
@@ -190,9 +192,9 @@ final class RangeCluster {
                 TIMEOUT_NANOS);
     }
 
-    List<RangeOutcome> start(String node, RangeRequest request) {
+    List<RangeOutcome> startRead(String node, RangeRequest request) {
         List<RangeOutcome> outcomes = new ArrayList<>();
-        nearest = null;
+        firstPage = null;
         if (isStrong) {
             nodes.node(node).strongKeys().rangeStrong(request, outcomes::add);
         } else {
@@ -201,62 +203,65 @@ final class RangeCluster {
         return outcomes;
     }
 
-    RangeOutcome.Page page(String node, RangeRequest request) {
-        return (RangeOutcome.Page) StrongScriptedCluster.first(nodes, start(node, request));
+    RangeOutcome.Page readPage(String node, RangeRequest request) {
+        return (RangeOutcome.Page)
+                StrongScriptedCluster.awaitOutcome(nodes, startRead(node, request));
     }
 
     /** The values of all pages, or the name of the failure. */
-    List<String> values(String node, int limit) {
+    List<String> readValues(String node, int limit) {
         List<String> values = new ArrayList<>();
         for (RangeRequest request = request(limit, RangeRequest.MAX_BYTES); request != null; ) {
-            RangeOutcome outcome = StrongScriptedCluster.first(nodes, start(node, request));
+            RangeOutcome outcome =
+                    StrongScriptedCluster.awaitOutcome(nodes, startRead(node, request));
             if (!(outcome instanceof RangeOutcome.Page page)) {
                 return List.of(outcome.getClass().getSimpleName());
             }
             for (RangeOutcome.Entry entry : page.entries()) {
                 Value value =
                         isStrong
-                                ? entry.strong().content()
-                                : entry.ordinary().siblings().values().getFirst().value();
+                                ? entry.strongValue().content()
+                                : entry.ordinaryValue().siblings().values().getFirst().value();
                 values.add(new String(((Content) value).bytes(), UTF_8));
             }
             boolean isLast =
                     page.next() == null
-                            || (fault == RangeFault.NEXT_IS_LIVE && page.entries().isEmpty());
+                            || (fault == RangeFault.STOPS_AT_EMPTY_PAGE
+                                    && page.entries().isEmpty());
             request = isLast ? null : request.after(page.next());
         }
         return values;
     }
 
     /** Reads while one replica receives nothing. */
-    List<String> valuesWithout(String absent, String node) {
-        loses = (to, _) -> to.equals(absent);
-        return values(node, 2);
+    List<String> readValuesWithout(String unreachable, String node) {
+        shouldDrop = (to, _) -> to.equals(unreachable);
+        return readValues(node, 2);
     }
 
     /** Begins to add a node that takes the partition from c. */
-    void join() {
-        nodes.begin(new RingChange.Replace(id(c), Member.of(id("n5")), false));
+    void beginReplacingReplicaC() {
+        nodes.beginRingChange(new RingChange.Replace(id(primaryC), Member.of(id("n5")), false));
         StrongScriptedCluster.start(nodes, "n5");
     }
 
-    void finishChange() {
-        nodes.allMayFetch();
+    void finishRingChange() {
+        nodes.allowTransfers();
         await(() -> nodes.fetchesLeft() == 0);
-        nodes.advance();
+        nodes.advanceRingChange();
         await(() -> nodes.dropsLeft() == 0);
-        nodes.advance();
+        nodes.advanceRingChange();
         await(() -> nodes.dropsLeft() == 0);
-        List.copyOf(nodes.membership().dropping().keySet())
-                .forEach(node -> nodes.dropped(node.value()));
+        List.copyOf(nodes.membership().pendingDrops().keySet())
+                .forEach(node -> nodes.confirmDropped(node.value()));
     }
 
     void await(BooleanSupplier condition) {
         int seconds = 0;
         do {
-            nodes.pass(1_000);
+            nodes.advanceMillis(1_000);
             if (fault == RangeFault.NONE) {
-                nodes.forgetMessages();
+                nodes.clearSentMessages();
             }
         } while (!condition.getAsBoolean() && ++seconds < 20_000);
         assertThat(condition.getAsBoolean()).isTrue();

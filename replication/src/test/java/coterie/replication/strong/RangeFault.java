@@ -5,7 +5,7 @@ import coterie.replication.strong.register.Register;
 import coterie.replication.transport.message.PeerReply.RangePage;
 import coterie.replication.transport.message.RangeRow;
 import coterie.ring.Key;
-import coterie.storage.Cell;
+import coterie.storage.RegisterRow;
 import coterie.storage.StorageEngine;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,56 +18,57 @@ import org.jspecify.annotations.Nullable;
 enum RangeFault {
     NONE,
     HIDES_TOMBSTONES,
-    PAST_SHORT_PAGE,
-    NEAREST_DECIDES,
-    HIGHEST_BALLOT,
-    COUNTS_COPIES,
+    READS_PAST_SHORTEST_PAGE,
+    TRUSTS_NEAREST_REPLICA,
+    TRUSTS_HIGHEST_BALLOT,
+    COUNTS_COPIES_AS_VOTES,
     IGNORES_INTENT,
-    EMPTY_COUNTS,
-    SKIPS_DAMAGED,
-    OLD_LIST,
-    NEXT_IS_LIVE;
+    COUNTS_WIPED_REPLICA,
+    SKIPS_CORRUPT_ROWS,
+    QUERIES_FORMER_REPLICA,
+    STOPS_AT_EMPTY_PAGE;
 
     /** The page with which a correct coordinator does what a faulty one would. */
-    RangePage alter(RangePage page, RangePage nearest, StorageEngine sender) {
+    RangePage alter(RangePage page, RangePage nearestPage, StorageEngine sender) {
         List<RangeRow> rows =
-                this == NEAREST_DECIDES
-                        ? nearest.rows()
+                this == TRUSTS_NEAREST_REPLICA
+                        ? nearestPage.rows()
                         : page.rows().stream()
-                                .map(row -> alter(row, nearest, sender))
+                                .map(row -> alter(row, nearestPage, sender))
                                 .filter(Objects::nonNull)
                                 .toList();
         return new RangePage(
                 page.id(),
                 page.epoch(),
                 rows,
-                page.hasMore() && this != PAST_SHORT_PAGE,
-                page.counts() || this == EMPTY_COUNTS);
+                page.hasMore() && this != READS_PAST_SHORTEST_PAGE,
+                page.countsForQuorum() || this == COUNTS_WIPED_REPLICA);
     }
 
-    private @Nullable RangeRow alter(RangeRow row, RangePage nearest, StorageEngine sender) {
+    private @Nullable RangeRow alter(RangeRow row, RangePage nearestPage, StorageEngine sender) {
         return switch (this) {
             case HIDES_TOMBSTONES ->
-                    row.found() == null && (row.siblings() == null || row.siblings().isAbsent())
+                    row.strongValue() == null
+                                    && (row.siblings() == null || row.siblings().isAbsent())
                             ? null
                             : row;
-            case SKIPS_DAMAGED -> row.stamp() == null ? null : row;
-            case HIGHEST_BALLOT ->
+            case SKIPS_CORRUPT_ROWS -> row.stamp() == null ? null : row;
+            case TRUSTS_HIGHEST_BALLOT ->
                     Collections.max(
-                            List.of(row, nearest.rows().getFirst()),
+                            List.of(row, nearestPage.rows().getFirst()),
                             Comparator.comparing(RangeRow::stamp));
-            case COUNTS_COPIES, IGNORES_INTENT -> asStored(row.key(), sender);
+            case COUNTS_COPIES_AS_VOTES, IGNORES_INTENT -> asStored(row.key(), sender);
             default -> row;
         };
     }
 
     private static RangeRow asStored(byte[] key, StorageEngine sender) {
-        List<Cell> cells = new ArrayList<>();
-        sender.readCells(Key.of(RangeCluster.BUCKET, key), (_, cell) -> cells.add(cell));
-        Register stored = RegisterCell.of(cells.getFirst()).register();
+        List<RegisterRow> rows = new ArrayList<>();
+        sender.readRegister(Key.of(RangeCluster.BUCKET, key), (_, row) -> rows.add(row));
+        Register stored = StoredRegister.decode(rows.getFirst()).register();
         return new RangeRow(
                 key,
-                RegisterCell.stampOf(stored.ballot()),
+                StoredRegister.stampOf(stored.ballot()),
                 null,
                 StrongOutcome.of(stored.state()) instanceof StrongOutcome.Found found
                         ? found

@@ -25,45 +25,48 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RangeReadTest {
 
     /** The situation ends as expected, unless the fault is planted. */
-    private static void check(
+    private static void assertCorrectOnlyWithoutFault(
             boolean isStrong,
             RangeFault fault,
-            Function<RangeCluster, List<String>> situation,
+            Function<RangeCluster, List<String>> scenario,
             String... expected) {
-        assertThat(situation.apply(new RangeCluster(isStrong, RangeFault.NONE)))
+        assertThat(scenario.apply(new RangeCluster(isStrong, RangeFault.NONE)))
                 .containsExactly(expected);
-        assertThat(situation.apply(new RangeCluster(isStrong, fault)))
+        assertThat(scenario.apply(new RangeCluster(isStrong, fault)))
                 .as("with %s", fault)
                 .isNotEqualTo(List.of(expected));
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aKeyThatWasShownAsDeletedStaysDeleted(boolean isStrong) {
-        check(
+    void keyThatWasReadAsDeletedStaysDeleted(boolean isStrong) {
+        assertCorrectOnlyWithoutFault(
                 isStrong,
                 RangeFault.HIDES_TOMBSTONES,
-                at -> {
-                    at.store("k", 1, "old", at.a, at.c);
-                    at.store("k", 2, null, at.a);
-                    assertThat(at.valuesWithout(at.c, at.a)).isEmpty();
-                    return at.valuesWithout(at.a, at.c);
+                cluster -> {
+                    cluster.store("k", 1, "old", cluster.primaryA, cluster.primaryC);
+                    cluster.store("k", 2, null, cluster.primaryA);
+                    assertThat(cluster.readValuesWithout(cluster.primaryC, cluster.primaryA))
+                            .isEmpty();
+                    return cluster.readValuesWithout(cluster.primaryA, cluster.primaryC);
                 });
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void keysBeyondTheShortestPageAreFetchedAgain(boolean isStrong) {
-        check(
+        assertCorrectOnlyWithoutFault(
                 isStrong,
-                RangeFault.PAST_SHORT_PAGE,
-                at -> {
-                    at.store("1", 1, null, at.a, at.c);
-                    at.store("2", 1, "two", at.a, at.c);
-                    at.store("3", 1, "three", at.a, at.c);
-                    at.store("4", 1, "four", at.b, at.c);
-                    at.loses = (to, message) -> to.equals(at.c) && message instanceof ReadRange;
-                    return at.values(at.a, 2);
+                RangeFault.READS_PAST_SHORTEST_PAGE,
+                cluster -> {
+                    cluster.store("1", 1, null, cluster.primaryA, cluster.primaryC);
+                    cluster.store("2", 1, "two", cluster.primaryA, cluster.primaryC);
+                    cluster.store("3", 1, "three", cluster.primaryA, cluster.primaryC);
+                    cluster.store("4", 1, "four", cluster.primaryB, cluster.primaryC);
+                    cluster.shouldDrop =
+                            (to, message) ->
+                                    to.equals(cluster.primaryC) && message instanceof ReadRange;
+                    return cluster.readValues(cluster.primaryA, 2);
                 },
                 "two",
                 "three",
@@ -73,75 +76,80 @@ class RangeReadTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aKeyThatTheNearestReplicaLacksIsFound(boolean isStrong) {
-        check(
+        assertCorrectOnlyWithoutFault(
                 isStrong,
-                RangeFault.NEAREST_DECIDES,
-                at -> {
-                    at.store("k", 1, "v", at.b, at.c);
-                    return at.values(at.a, 2);
+                RangeFault.TRUSTS_NEAREST_REPLICA,
+                cluster -> {
+                    cluster.store("k", 1, "v", cluster.primaryB, cluster.primaryC);
+                    return cluster.readValues(cluster.primaryA, 2);
                 },
                 "v");
     }
 
     @Test
-    void aMinorityVoteIsChosenBeforeItIsShown() {
-        check(
+    void valueWithMinorityVoteIsChosenBeforeItIsReturned() {
+        assertCorrectOnlyWithoutFault(
                 true,
-                RangeFault.HIGHEST_BALLOT,
-                at -> {
-                    at.store("k", 1, "old", at.a, at.b, at.c);
-                    at.store("k", 2, "new", at.a);
-                    assertThat(at.valuesWithout(at.c, at.a)).containsExactly("new");
-                    return at.valuesWithout(at.a, at.c);
+                RangeFault.TRUSTS_HIGHEST_BALLOT,
+                cluster -> {
+                    cluster.store(
+                            "k", 1, "old", cluster.primaryA, cluster.primaryB, cluster.primaryC);
+                    cluster.store("k", 2, "new", cluster.primaryA);
+                    assertThat(cluster.readValuesWithout(cluster.primaryC, cluster.primaryA))
+                            .containsExactly("new");
+                    return cluster.readValuesWithout(cluster.primaryA, cluster.primaryC);
                 },
                 "new");
     }
 
     @Test
-    void aCopyIsNoVote() {
-        check(
+    void copiedStateDoesNotCountAsVote() {
+        assertCorrectOnlyWithoutFault(
                 true,
-                RangeFault.COUNTS_COPIES,
-                at -> {
-                    at.store("k", 1, "old", at.a, at.b, at.c);
-                    at.store("k", 2, "never chosen", at.a);
-                    at.tell(at.b, "k", new AcceptorRequest.Prepare(at.ballot(3)));
-                    at.tell(
-                            at.b,
+                RangeFault.COUNTS_COPIES_AS_VOTES,
+                cluster -> {
+                    cluster.store(
+                            "k", 1, "old", cluster.primaryA, cluster.primaryB, cluster.primaryC);
+                    cluster.store("k", 2, "never chosen", cluster.primaryA);
+                    cluster.sendToAcceptor(
+                            cluster.primaryB, "k", new AcceptorRequest.Prepare(cluster.ballot(3)));
+                    cluster.sendToAcceptor(
+                            cluster.primaryB,
                             "k",
                             new AcceptorRequest.Copy(
-                                    at.ballot(2), RangeCluster.state(2, "never chosen")));
-                    at.store("k", 3, "new", at.c);
+                                    cluster.ballot(2), RangeCluster.state(2, "never chosen")));
+                    cluster.store("k", 3, "new", cluster.primaryC);
                     // The pages come from a and b, and every round has to hear c.
-                    at.loses =
+                    cluster.shouldDrop =
                             (to, message) ->
                                     message instanceof ReadRange
-                                            ? to.equals(at.c)
-                                            : message instanceof RegisterRequest.Ask
-                                                    && !to.equals(at.c);
-                    return at.values(at.a, 2);
+                                            ? to.equals(cluster.primaryC)
+                                            : message instanceof RegisterRequest.AcceptorCall
+                                                    && !to.equals(cluster.primaryC);
+                    return cluster.readValues(cluster.primaryA, 2);
                 },
                 "new");
     }
 
     @Test
-    void aCommittedIntentIsShown() {
-        check(
+    void committedIntentIsReturned() {
+        assertCorrectOnlyWithoutFault(
                 true,
                 RangeFault.IGNORES_INTENT,
-                at -> {
-                    at.loses =
+                cluster -> {
+                    cluster.shouldDrop =
                             (_, message) ->
                                     message instanceof RegisterRequest.Propose propose
-                                            && propose.action() instanceof StrongRequest.Resolve;
+                                            && propose.action()
+                                                    instanceof StrongRequest.ResolveIntent;
                     var part =
                             new TransactionRequest.Part(
                                     RangeCluster.key("k"),
                                     Condition.Always.ALWAYS,
                                     RangeCluster.content("v"));
                     List<TransactionOutcome> outcomes = new ArrayList<>();
-                    at.nodes
-                            .node(at.d)
+                    cluster.nodes
+                            .node(cluster.nonPrimary)
                             .strongKeys()
                             .transact(
                                     new TransactionRequest(
@@ -150,58 +158,61 @@ class RangeReadTest {
                                             null,
                                             StrongScriptedCluster.TIMEOUT_NANOS),
                                     outcomes::add);
-                    assertThat(StrongScriptedCluster.first(at.nodes, outcomes))
+                    assertThat(StrongScriptedCluster.awaitOutcome(cluster.nodes, outcomes))
                             .isInstanceOf(TransactionOutcome.Committed.class);
-                    return at.values(at.a, 2);
+                    return cluster.readValues(cluster.primaryA, 2);
                 },
                 "v");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anEmptyDiskDoesNotCount(boolean isStrong) {
-        check(
+    void wipedReplicaDoesNotCountTowardsQuorum(boolean isStrong) {
+        assertCorrectOnlyWithoutFault(
                 isStrong,
-                RangeFault.EMPTY_COUNTS,
-                at -> {
-                    at.store("k", 1, "v", at.a, at.b);
-                    at.nodes.crash(at.a);
-                    at.nodes.crash(at.b);
-                    at.nodes.wipe(at.b);
-                    StrongScriptedCluster.start(at.nodes, at.b);
-                    at.nodes.pass(5_000);
-                    return at.values(at.c, 2);
+                RangeFault.COUNTS_WIPED_REPLICA,
+                cluster -> {
+                    cluster.store("k", 1, "v", cluster.primaryA, cluster.primaryB);
+                    cluster.nodes.crash(cluster.primaryA);
+                    cluster.nodes.crash(cluster.primaryB);
+                    cluster.nodes.wipe(cluster.primaryB);
+                    StrongScriptedCluster.start(cluster.nodes, cluster.primaryB);
+                    cluster.nodes.advanceMillis(5_000);
+                    return cluster.readValues(cluster.primaryC, 2);
                 },
                 "QuorumNotMet");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aCorruptEntryIsADifference(boolean isStrong) {
-        check(
+    void keyWithCorruptRowIsStillReturned(boolean isStrong) {
+        assertCorrectOnlyWithoutFault(
                 isStrong,
-                RangeFault.SKIPS_DAMAGED,
-                at -> {
-                    at.store("k", 1, "v", at.a, at.b);
-                    at.nodes.damage(at.b, RangeCluster.key("k"));
-                    at.loses = (to, message) -> to.equals(at.a) && message instanceof ReadRange;
-                    return at.values(at.c, 2);
+                RangeFault.SKIPS_CORRUPT_ROWS,
+                cluster -> {
+                    cluster.store("k", 1, "v", cluster.primaryA, cluster.primaryB);
+                    cluster.nodes.corrupt(cluster.primaryB, RangeCluster.key("k"));
+                    cluster.shouldDrop =
+                            (to, message) ->
+                                    to.equals(cluster.primaryA) && message instanceof ReadRange;
+                    return cluster.readValues(cluster.primaryC, 2);
                 },
                 "v");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aFormerReplicaIsNotAsked(boolean isStrong) {
-        check(
+    void formerReplicaIsNotQueried(boolean isStrong) {
+        assertCorrectOnlyWithoutFault(
                 isStrong,
-                RangeFault.OLD_LIST,
-                at -> {
-                    at.store("k", 1, "v", at.a, at.b, at.c);
-                    at.join();
-                    at.finishChange();
-                    at.store("k", 1_000, "new", at.a, at.b);
-                    return at.values(at.a, 2);
+                RangeFault.QUERIES_FORMER_REPLICA,
+                cluster -> {
+                    cluster.store(
+                            "k", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
+                    cluster.beginReplacingReplicaC();
+                    cluster.finishRingChange();
+                    cluster.store("k", 1_000, "new", cluster.primaryA, cluster.primaryB);
+                    return cluster.readValues(cluster.primaryA, 2);
                 },
                 "new");
     }
@@ -209,83 +220,108 @@ class RangeReadTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aReadContinuesAfterItsLastKeyInANewEpoch(boolean isStrong) {
-        RangeCluster at = new RangeCluster(isStrong, RangeFault.NONE);
-        at.store("1", 1, "v", at.a, at.b, at.c);
-        at.store("2", 1, null, at.a, at.b, at.c);
-        at.store("3", 1, "v", at.a, at.b, at.c);
-        at.loses =
+        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE);
+        cluster.store("1", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
+        cluster.store("2", 1, null, cluster.primaryA, cluster.primaryB, cluster.primaryC);
+        cluster.store("3", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
+        cluster.shouldDrop =
                 (_, message) ->
                         message instanceof ReadRange read && read.fetch().keys().from() != null;
-        List<RangeOutcome> outcomes = at.start(at.a, at.request(2, 100));
-        at.nodes.pass(500);
+        List<RangeOutcome> outcomes = cluster.startRead(cluster.primaryA, cluster.request(2, 100));
+        cluster.nodes.advanceMillis(500);
         assertThat(outcomes).isEmpty();
 
-        at.loses = (_, _) -> false;
-        at.join();
+        cluster.shouldDrop = (_, _) -> false;
+        cluster.beginReplacingReplicaC();
 
-        assertThat(((RangeOutcome.Page) StrongScriptedCluster.first(at.nodes, outcomes)).entries())
+        assertThat(
+                        ((RangeOutcome.Page)
+                                        StrongScriptedCluster.awaitOutcome(cluster.nodes, outcomes))
+                                .entries())
                 .map(RangeOutcome.Entry::key)
                 .containsExactly(RangeCluster.key("1"), RangeCluster.key("3"));
     }
 
     @Test
-    void aLongRunOfTombstonesIsPassed() {
-        check(
+    void readContinuesPastManyConsecutiveTombstones() {
+        assertCorrectOnlyWithoutFault(
                 false,
-                RangeFault.NEXT_IS_LIVE,
-                at -> {
-                    at.storeAll(0, RangeRequest.MAX_DELETED, 1, null, at.a, at.b);
-                    at.store("last", 1, "v", at.a, at.b);
-                    return at.valuesWithout(at.c, at.a);
+                RangeFault.STOPS_AT_EMPTY_PAGE,
+                cluster -> {
+                    cluster.storeAll(
+                            0,
+                            RangeRequest.MAX_DELETED_KEYS_PER_PAGE,
+                            1,
+                            null,
+                            cluster.primaryA,
+                            cluster.primaryB);
+                    cluster.store("last", 1, "v", cluster.primaryA, cluster.primaryB);
+                    return cluster.readValuesWithout(cluster.primaryC, cluster.primaryA);
                 },
                 "v");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void replicasThatAgreeAreAskedOnceAndOneSendsValues(boolean isStrong) {
-        RangeCluster at = new RangeCluster(isStrong, RangeFault.NONE);
-        at.storeAll(0, 100, 1, "v".repeat(1_024), at.a, at.b, at.c);
+    void consistentReplicasAreQueriedOnceAndOnlyOneSendsValues(boolean isStrong) {
+        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE);
+        cluster.storeAll(
+                0, 100, 1, "v".repeat(1_024), cluster.primaryA, cluster.primaryB, cluster.primaryC);
 
-        assertThat(at.values(at.d, 100)).hasSize(100);
+        assertThat(cluster.readValues(cluster.nonPrimary, 100)).hasSize(100);
 
-        assertThat(at.nodes.said(at.d, ReadRange.class))
+        assertThat(cluster.nodes.sentBy(cluster.nonPrimary, ReadRange.class))
                 .map(read -> read.fetch().withValues())
                 .containsExactly(true, false);
-        assertThat(at.nodes.said(at.d, PeerRequest.class)).hasSize(2);
+        assertThat(cluster.nodes.sentBy(cluster.nonPrimary, PeerRequest.class)).hasSize(2);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aPageEndsAtItsSizeButHasOneKey(boolean isStrong) {
-        RangeCluster at = new RangeCluster(isStrong, RangeFault.NONE);
-        at.storeAll(0, 17, 1, "v".repeat(RangeRequest.MAX_BYTES / 16), at.a, at.b, at.c);
+    void pageEndsAtByteLimitButHasAtLeastOneKey(boolean isStrong) {
+        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE);
+        cluster.storeAll(
+                0,
+                17,
+                1,
+                "v".repeat(RangeRequest.MAX_BYTES / 16),
+                cluster.primaryA,
+                cluster.primaryB,
+                cluster.primaryC);
 
-        assertThat(at.page(at.a, at.request(100, 1)).entries()).hasSize(1);
-        assertThat(at.page(at.a, at.request(100, RangeRequest.MAX_BYTES)).entries()).hasSize(16);
-        assertThat(at.values(at.a, 100)).hasSize(17);
+        assertThat(cluster.readPage(cluster.primaryA, cluster.request(100, 1)).entries())
+                .hasSize(1);
+        assertThat(
+                        cluster.readPage(
+                                        cluster.primaryA,
+                                        cluster.request(100, RangeRequest.MAX_BYTES))
+                                .entries())
+                .hasSize(16);
+        assertThat(cluster.readValues(cluster.primaryA, 100)).hasSize(17);
     }
 
     @Test
-    void aSlowPageEndsAfterABatchOfSingleReads() {
-        RangeCluster at = new RangeCluster(false, RangeFault.NONE);
-        at.storeAll(0, 400, 1, "v", at.b, at.c);
+    void pageNearItsTimeoutEndsAfterABatchOfSingleKeyReads() {
+        RangeCluster cluster = new RangeCluster(false, RangeFault.NONE);
+        cluster.storeAll(0, 400, 1, "v", cluster.primaryB, cluster.primaryC);
 
-        RangeOutcome.Page page = at.page(at.a, at.request(400, 1_000).within(50_000_000));
+        RangeOutcome.Page page =
+                cluster.readPage(
+                        cluster.primaryA, cluster.request(400, 1_000).withTimeout(50_000_000));
 
         assertThat(page.next()).isNotNull();
         assertThat(page.entries().size() % 16).isZero();
     }
 
     @Test
-    void aPartitionOfAnInternalBucketIsReadAndACollectionIsListedFromOnePartition() {
-        RangeCluster at = new RangeCluster(true, RangeFault.NONE);
-        at.store("k", 1, "v", at.a, at.b, at.c);
+    void rangeCanSpanAPartitionAndCollectionListingQueriesOnePartition() {
+        RangeCluster cluster = new RangeCluster(true, RangeFault.NONE);
+        cluster.store("k", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
         long timeout = StrongScriptedCluster.TIMEOUT_NANOS;
-        KeyRange all =
-                new KeyRange(RangeCluster.BUCKET, at.partition, new byte[0], null, null, true);
-        at.nodes
-                .node(at.d)
+        KeyRange entirePartition =
+                new KeyRange(RangeCluster.BUCKET, cluster.partition, new byte[0], null, null, true);
+        cluster.nodes
+                .node(cluster.nonPrimary)
                 .strongKeys()
                 .listStrong(
                         new ListRequest(
@@ -296,7 +332,13 @@ class RangeReadTest {
                                 timeout),
                         _ -> {});
 
-        assertThat(at.page(at.a, new RangeRequest(all, 9, 9, null, timeout)).entries()).hasSize(1);
-        assertThat(at.nodes.said(at.d, RegisterRequest.ListRegisters.class)).hasSize(2);
+        assertThat(
+                        cluster.readPage(
+                                        cluster.primaryA,
+                                        new RangeRequest(entirePartition, 9, 9, null, timeout))
+                                .entries())
+                .hasSize(1);
+        assertThat(cluster.nodes.sentBy(cluster.nonPrimary, RegisterRequest.ListRegisters.class))
+                .hasSize(2);
     }
 }

@@ -1,13 +1,13 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongScriptedCluster.ask;
-import static coterie.replication.strong.StrongScriptedCluster.cells;
-import static coterie.replication.strong.StrongScriptedCluster.change;
 import static coterie.replication.strong.StrongScriptedCluster.primaries;
+import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static coterie.replication.strong.StrongScriptedCluster.read;
+import static coterie.replication.strong.StrongScriptedCluster.registerRows;
 import static coterie.replication.strong.StrongScriptedCluster.send;
+import static coterie.replication.strong.StrongScriptedCluster.sendAndWait;
 import static coterie.replication.strong.StrongScriptedCluster.sweep;
-import static coterie.replication.strong.StrongScriptedCluster.write;
+import static coterie.replication.strong.StrongScriptedCluster.unconditionalWrite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.StrongOutcome;
@@ -25,105 +25,122 @@ class RequestIdTest {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-    private final ScriptedCluster troupe = StrongScriptedCluster.founded(NODES.size());
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(NODES.size());
 
     @Test
-    void aWriteThatIsSentAgainDoesNotUndoALaterOne() {
-        StrongOutcome answer = ask(troupe, "n1", "k", write("one", "a"));
-        change(troupe, "n2", "k", "two");
+    void retriedWriteDoesNotUndoALaterWrite() {
+        StrongOutcome response = sendAndWait(cluster, "n1", "k", unconditionalWrite("one", "a"));
+        putOrDelete(cluster, "n2", "k", "two");
 
-        NODES.forEach(
-                node -> assertThat(ask(troupe, node, "k", write("one", "a"))).isEqualTo(answer));
-        assertThat(read(troupe, "n3", "k")).isEqualTo("two");
+        NODES.forEach(node ->
+                assertThat(sendAndWait(cluster, node, "k", unconditionalWrite("one", "a")))
+                        .isEqualTo(response));
+        assertThat(read(cluster, "n3", "k")).isEqualTo("two");
     }
 
     @Test
-    void aConditionThatFailedStaysFailed() {
-        change(troupe, "n1", "k", "one");
-        Change create = new Change(Condition.Absent.ABSENT, write("two", null).value(), "a");
-        StrongOutcome answer = ask(troupe, "n1", "k", create);
-        change(troupe, "n1", "k", null);
+    void retryOfFailedConditionalWriteFailsAgain() {
+        putOrDelete(cluster, "n1", "k", "one");
+        Change create =
+                new Change(Condition.Absent.ABSENT, unconditionalWrite("two", null).value(), "a");
+        StrongOutcome response = sendAndWait(cluster, "n1", "k", create);
+        putOrDelete(cluster, "n1", "k", null);
 
-        assertThat(ask(troupe, "n2", "k", create))
-                .isEqualTo(answer)
+        assertThat(sendAndWait(cluster, "n2", "k", create))
+                .isEqualTo(response)
                 .isInstanceOf(StrongOutcome.ConditionFailed.class);
-        assertThat(read(troupe, "n3", "k")).isEqualTo("Absent");
+        assertThat(read(cluster, "n3", "k")).isEqualTo("Absent");
     }
 
     @Test
-    void anotherWriteOfTheKeyUnderTheSameIdIsRejected() {
-        assertThat(ask(troupe, "n1", "k", write("one", "a")))
+    void differentWriteWithSameKeyAndIdIsRejected() {
+        assertThat(sendAndWait(cluster, "n1", "k", unconditionalWrite("one", "a")))
                 .isInstanceOf(StrongOutcome.Changed.class);
 
-        assertThat(ask(troupe, "n2", "k", write("two", "a")))
+        assertThat(sendAndWait(cluster, "n2", "k", unconditionalWrite("two", "a")))
                 .isEqualTo(StrongOutcome.IdInUse.ID_IN_USE);
-        assertThat(ask(troupe, "n2", "other", write("two", "a")))
+        assertThat(sendAndWait(cluster, "n2", "other", unconditionalWrite("two", "a")))
                 .isInstanceOf(StrongOutcome.Changed.class);
-        assertThat(read(troupe, "n3", "k")).isEqualTo("one");
+        assertThat(read(cluster, "n3", "k")).isEqualTo("one");
     }
 
     @Test
-    void moreWritesAtOnceThanARegisterHasRoomForAreAllRemembered() {
+    void concurrentWritesBeyondReceiptCapacityAreAllDeduplicated() {
         int writes = 400;
-        List<List<StrongOutcome>> answers = new ArrayList<>();
+        List<List<StrongOutcome>> responses = new ArrayList<>();
         for (int i = 0; i < 2 * writes; i++) {
-            answers.add(send(troupe, NODES.get(i % 3), "k", write("v", "id" + i % writes)));
+            responses.add(
+                    send(
+                            cluster,
+                            NODES.get(i % 3),
+                            "k",
+                            unconditionalWrite("v", "id" + i % writes)));
         }
-        troupe.pass(5_000);
-        List<String> primaries = primaries(troupe, "k");
-        troupe.crash(primaries.getFirst());
+        cluster.advanceMillis(5_000);
+        List<String> primaries = primaries(cluster, "k");
+        cluster.crash(primaries.getFirst());
 
         for (int i = 0; i < writes; i++) {
-            assertThat(ask(troupe, primaries.getLast(), "k", write("v", "id" + i)))
+            assertThat(
+                            sendAndWait(
+                                    cluster,
+                                    primaries.getLast(),
+                                    "k",
+                                    unconditionalWrite("v", "id" + i)))
                     .isInstanceOf(StrongOutcome.Changed.class)
-                    .isIn(answers.get(i))
-                    .isIn(answers.get(i + writes));
+                    .isIn(responses.get(i))
+                    .isIn(responses.get(i + writes));
         }
-        assertThat(cells(troupe, primaries.getLast()))
-                .allMatch(one -> one.cell().sizeBytes() < 2_000);
+        assertThat(registerRows(cluster, primaries.getLast()))
+                .allMatch(entry -> entry.row().sizeBytes() < 2_000);
     }
 
     @Test
-    void receiptsOutlastADeleteForTenMinutesAndThenLeaveNothing() {
-        List<StrongOutcome> answers =
+    void receiptsSurviveADeleteForTenMinutesAndAreThenPurged() {
+        List<StrongOutcome> responses =
                 IntStream.range(0, 20)
-                        .mapToObj(i -> ask(troupe, "n1", "k", write("v", "id" + i)))
+                        .mapToObj(i ->
+                                sendAndWait(cluster, "n1", "k", unconditionalWrite("v", "id" + i)))
                         .toList();
-        change(troupe, "n1", "k", null);
-        troupe.pass(RegisterCell.RECEIPT_MILLIS - 20_000);
-        sweep(troupe, NODES);
-        assertThat(ask(troupe, "n2", "k", write("v", "id0"))).isEqualTo(answers.getFirst());
-        assertThat(ask(troupe, "n2", "k", write("v", "id19"))).isEqualTo(answers.getLast());
+        putOrDelete(cluster, "n1", "k", null);
+        cluster.advanceMillis(StoredRegister.RESULT_RETENTION_MILLIS - 20_000);
+        sweep(cluster, NODES);
+        assertThat(sendAndWait(cluster, "n2", "k", unconditionalWrite("v", "id0")))
+                .isEqualTo(responses.getFirst());
+        assertThat(sendAndWait(cluster, "n2", "k", unconditionalWrite("v", "id19")))
+                .isEqualTo(responses.getLast());
 
-        troupe.pass(30_000);
-        sweep(troupe, NODES);
+        cluster.advanceMillis(30_000);
+        sweep(cluster, NODES);
 
-        NODES.forEach(node -> assertThat(cells(troupe, node)).isEmpty());
+        NODES.forEach(node -> assertThat(registerRows(cluster, node)).isEmpty());
     }
 
     @Test
-    void aRequestIdIsRememberedThoughAllClocksJumpAhead() {
-        StrongOutcome answer = ask(troupe, "n1", "k", write("v", "a"));
-        change(troupe, "n1", "k", null);
+    void receiptSurvivesWhenAllClocksJumpAhead() {
+        StrongOutcome response = sendAndWait(cluster, "n1", "k", unconditionalWrite("v", "a"));
+        putOrDelete(cluster, "n1", "k", null);
 
-        troupe.jumpWallClocks(2 * RegisterCell.RECEIPT_MILLIS);
-        sweep(troupe, NODES);
+        cluster.jumpWallClocks(2 * StoredRegister.RESULT_RETENTION_MILLIS);
+        sweep(cluster, NODES);
 
-        assertThat(ask(troupe, "n2", "k", write("v", "a"))).isEqualTo(answer);
+        assertThat(sendAndWait(cluster, "n2", "k", unconditionalWrite("v", "a")))
+                .isEqualTo(response);
     }
 
     @Test
-    void aWriteGoesToAnotherProposerWhereTheFirstStandsStillWithIt() {
-        List<String> primaries = primaries(troupe, "k");
+    void writeFailsOverToAnotherProposerWhenTheFirstStalls() {
+        List<String> primaries = primaries(cluster, "k");
         boolean[] isPaused = {false};
-        troupe.onArrival((to, message) -> {
+        cluster.setMessageFilter((to, message) -> {
             isPaused[0] |= message instanceof RegisterRequest.Propose;
             return !isPaused[0] || !to.value().equals(primaries.getFirst());
         });
 
-        List<StrongOutcome> answers = send(troupe, primaries.getLast(), "k", write("v", "a"));
-        troupe.pass(500);
+        List<StrongOutcome> responses =
+                send(cluster, primaries.getLast(), "k", unconditionalWrite("v", "a"));
+        cluster.advanceMillis(500);
 
-        assertThat(answers).singleElement().isInstanceOf(StrongOutcome.Changed.class);
+        assertThat(responses).singleElement().isInstanceOf(StrongOutcome.Changed.class);
     }
 }

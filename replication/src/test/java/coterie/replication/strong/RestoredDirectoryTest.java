@@ -1,6 +1,6 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongScriptedCluster.change;
+import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static coterie.replication.strong.StrongScriptedCluster.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,93 +18,94 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Strong keys stay linearizable when one node's data directory is restored from a copy. */
 class RestoredDirectoryTest {
 
-    private final ScriptedCluster troupe = StrongScriptedCluster.founded(3);
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3);
 
     @BeforeEach
-    void write() {
-        change(troupe, "n1", "k", "old");
-        troupe.pass(15_000);
+    void writeInitialValue() {
+        putOrDelete(cluster, "n1", "k", "old");
+        cluster.advanceMillis(15_000);
     }
 
     private void start(String... nodes) {
         for (String node : nodes) {
-            StrongScriptedCluster.start(troupe, node);
+            StrongScriptedCluster.start(cluster, node);
         }
-        troupe.pass(6_000);
+        cluster.advanceMillis(6_000);
     }
 
     private void restart(String node) {
-        troupe.stop(node);
+        cluster.stop(node);
         start(node);
     }
 
-    private long accusations() {
-        return troupe.count(Event.FOLDER_ROLLED_BACK);
+    private long detectedRollbacks() {
+        return cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK);
     }
 
     /** The copy is one write old, and keeps its files' identity, as a block-level snapshot does. */
-    private void restoreSnapshotOfN1AfterAWriteThrough(String coordinator) {
-        troupe.stop("n3");
-        troupe.pass(5_000);
-        ScriptedCluster.DirectoryCopy snapshot = troupe.copy("n1");
-        change(troupe, coordinator, "k", "new");
-        troupe.crash("n1");
-        troupe.putBack("n1", snapshot);
+    private void writeThenRollBackN1(String coordinator) {
+        cluster.stop("n3");
+        cluster.advanceMillis(5_000);
+        ScriptedCluster.DirectoryCopy snapshot = cluster.copyDirectory("n1");
+        putOrDelete(cluster, coordinator, "k", "new");
+        cluster.crash("n1");
+        cluster.restoreDirectory("n1", snapshot);
         start("n1");
-        troupe.crash("n2");
+        cluster.crash("n2");
         start("n3");
     }
 
     @ParameterizedTest
     @CsvSource({"n1", "n2"})
-    void aSnapshotIsDetectedHoweverRecent(String coordinator) {
-        restoreSnapshotOfN1AfterAWriteThrough(coordinator);
+    void restoredSnapshotIsDetectedEvenIfOnlyOneWriteOld(String coordinator) {
+        writeThenRollBackN1(coordinator);
 
-        assertThat(accusations()).isEqualTo(1);
-        assertThat(read(troupe, "n1", "k")).isNotEqualTo("old");
+        assertThat(detectedRollbacks()).isEqualTo(1);
+        assertThat(read(cluster, "n1", "k")).isNotEqualTo("old");
         start("n2");
-        assertThat(read(troupe, "n1", "k")).isEqualTo("new");
+        assertThat(read(cluster, "n1", "k")).isEqualTo("new");
     }
 
     @Test
-    void withoutPositionsTheSameSnapshotLosesAnAcknowledgedWrite() {
-        troupe.onArrival((_, message) ->
+    void restoredSnapshotLosesAcknowledgedWriteWithoutPositionReports() {
+        cluster.setMessageFilter((_, message) ->
                 !(message instanceof PositionReport
-                        || (message instanceof WitnessRequest told && told.life() != 0)));
+                        || (message instanceof WitnessRequest request && request.runId() != 0)));
 
-        restoreSnapshotOfN1AfterAWriteThrough("n2");
+        writeThenRollBackN1("n2");
 
-        assertThat(read(troupe, "n1", "k")).isEqualTo("old");
+        assertThat(read(cluster, "n1", "k")).isEqualTo("old");
     }
 
     /** Only n2 has seen what the copy lacks, and n2 is down when the copy starts. */
     private void restoreN1WhileItsOnlyWitnessIsDown(boolean copiesFiles) {
-        troupe.stop("n3");
-        troupe.stop("n1");
-        ScriptedCluster.DirectoryCopy copy = troupe.copy("n1");
+        cluster.stop("n3");
+        cluster.stop("n1");
+        ScriptedCluster.DirectoryCopy copy = cluster.copyDirectory("n1");
         start("n1");
-        change(troupe, "n2", "k", "new");
-        troupe.stop("n1");
-        troupe.stop("n2");
-        troupe.putBack("n1", copy);
+        putOrDelete(cluster, "n2", "k", "new");
+        cluster.stop("n1");
+        cluster.stop("n2");
+        cluster.restoreDirectory("n1", copy);
         if (copiesFiles) {
-            troupe.copyFiles("n1");
+            cluster.changeFileIdentity("n1");
         }
         start("n1", "n3");
     }
 
     @Test
-    void aCopyWaitsForEveryMemberEvenAfterARestart() {
+    void copiedDirectoryWaitsForEveryMemberEvenAfterARestart() {
         restoreN1WhileItsOnlyWitnessIsDown(true);
         restart("n1");
 
-        assertThat(troupe.node("n1").awaitedMembers()).containsExactly(ScriptedCluster.id("n2"));
-        assertThat(read(troupe, "n3", "k")).isNotIn("old", "new");
+        assertThat(cluster.node("n1").membersAwaitedForRollbackCheck())
+                .containsExactly(ScriptedCluster.id("n2"));
+        assertThat(read(cluster, "n3", "k")).isNotIn("old", "new");
 
         start("n2");
-        assertThat(troupe.node("n1").awaitedMembers()).isEmpty();
-        assertThat(accusations()).isEqualTo(1);
-        assertThat(read(troupe, "n1", "k")).isEqualTo("new");
+        assertThat(cluster.node("n1").membersAwaitedForRollbackCheck()).isEmpty();
+        assertThat(detectedRollbacks()).isEqualTo(1);
+        assertThat(read(cluster, "n1", "k")).isEqualTo("new");
     }
 
     /**
@@ -114,68 +115,68 @@ class RestoredDirectoryTest {
     void aBlockLevelRollbackGoesUndetectedWhileItsOnlyWitnessIsDown() {
         restoreN1WhileItsOnlyWitnessIsDown(false);
 
-        assertThat(read(troupe, "n3", "k")).isEqualTo("old");
+        assertThat(read(cluster, "n3", "k")).isEqualTo("old");
     }
 
-    private void moveN1WhileN2IsDead() {
-        troupe.crash("n2");
-        troupe.stop("n1");
-        troupe.copyFiles("n1");
+    private void moveFilesOfN1WhileN2IsDown() {
+        cluster.crash("n2");
+        cluster.stop("n1");
+        cluster.changeFileIdentity("n1");
         start("n1");
     }
 
     @Test
-    void anOperatorCanDeclareACopyCurrentPermanently() {
-        moveN1WhileN2IsDead();
-        assertThat(read(troupe, "n1", "k")).isNotEqualTo("old");
+    void operatorCanPermanentlyTrustACopiedDirectory() {
+        moveFilesOfN1WhileN2IsDown();
+        assertThat(read(cluster, "n1", "k")).isNotEqualTo("old");
 
-        troupe.node("n1").trustDirectory();
-        troupe.pass(100);
-        assertThat(read(troupe, "n1", "k")).isEqualTo("old");
+        cluster.node("n1").trustCopiedDirectory();
+        cluster.advanceMillis(100);
+        assertThat(read(cluster, "n1", "k")).isEqualTo("old");
 
         restart("n1");
-        assertThat(read(troupe, "n1", "k")).isEqualTo("old");
+        assertThat(read(cluster, "n1", "k")).isEqualTo("old");
     }
 
     @Test
-    void aCopyDoesNotWaitForAMemberThatIsBeingRemoved() {
-        moveN1WhileN2IsDead();
+    void copiedDirectoryDoesNotWaitForAMemberThatIsBeingRemoved() {
+        moveFilesOfN1WhileN2IsDown();
 
-        troupe.begin(new RingChange.Remove(ScriptedCluster.id("n2"), true));
+        cluster.beginRingChange(new RingChange.Remove(ScriptedCluster.id("n2"), true));
 
-        assertThat(troupe.node("n1").awaitedMembers()).isEmpty();
+        assertThat(cluster.node("n1").membersAwaitedForRollbackCheck()).isEmpty();
     }
 
     @Test
-    void aWholeClusterRestartsWithoutADeadMemberAndMovesToOtherFiles() {
-        List.of("n1", "n2", "n3").forEach(troupe::crash);
+    void clusterRestartWithDeadMemberOrMovedFilesIsNotReportedAsRollback() {
+        List.of("n1", "n2", "n3").forEach(cluster::crash);
         start("n1", "n3");
-        change(troupe, "n1", "k", "new");
+        putOrDelete(cluster, "n1", "k", "new");
 
-        List.of("n1", "n3").forEach(troupe::stop);
-        List.of("n1", "n2", "n3").forEach(troupe::copyFiles);
+        List.of("n1", "n3").forEach(cluster::stop);
+        List.of("n1", "n2", "n3").forEach(cluster::changeFileIdentity);
         start("n1", "n2", "n3");
 
-        assertThat(read(troupe, "n2", "k")).isEqualTo("new");
-        assertThat(accusations()).isZero();
+        assertThat(read(cluster, "n2", "k")).isEqualTo("new");
+        assertThat(detectedRollbacks()).isZero();
     }
 
     @Test
-    void aRestoredWitnessDoesNotAccuseANodeThatHasSinceGotANewDisk() {
-        ScriptedCluster.DirectoryCopy copy = troupe.copy("n3");
+    void restoredWitnessCausesNoFalseRollbackOnANodeWithANewDisk() {
+        ScriptedCluster.DirectoryCopy copy = cluster.copyDirectory("n3");
         restart("n2");
-        troupe.stop("n2");
-        troupe.wipe("n2");
+        cluster.stop("n2");
+        cluster.wipe("n2");
         start("n2");
-        troupe.pass(20_000);
-        change(troupe, "n1", "k", "new");
+        cluster.advanceMillis(20_000);
+        putOrDelete(cluster, "n1", "k", "new");
 
-        troupe.stop("n2");
-        troupe.stop("n3");
-        troupe.putBack("n3", copy);
+        cluster.stop("n2");
+        cluster.stop("n3");
+        cluster.restoreDirectory("n3", copy);
         start("n2", "n3");
 
-        assertThat(accusations()).as("of n3 alone").isEqualTo(1);
-        assertThat(read(troupe, "n1", "k")).isEqualTo("new");
+        assertThat(detectedRollbacks()).as("of n3 alone").isEqualTo(1);
+        assertThat(read(cluster, "n1", "k")).isEqualTo("new");
     }
 }

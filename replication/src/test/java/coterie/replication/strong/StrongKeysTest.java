@@ -37,157 +37,161 @@ class StrongKeysTest {
     private static final Key KEY = Key.of("b", "k".getBytes(UTF_8));
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final ScriptedCluster troupe = StrongScriptedCluster.founded(NODES.size());
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(NODES.size());
 
     private static Content text(String text) {
         return new Content("text/plain", text.getBytes(UTF_8));
     }
 
-    private List<StrongOutcome> ask(String node, StrongRequest.Action action) {
-        return ask(node, action, null);
+    private List<StrongOutcome> submit(String node, StrongRequest.Action action) {
+        return submit(node, action, null);
     }
 
-    private List<StrongOutcome> ask(
-            String node, StrongRequest.Action action, @Nullable FencingToken fence) {
+    private List<StrongOutcome> submit(
+            String node, StrongRequest.Action action, @Nullable FencingToken fencingToken) {
         List<StrongOutcome> outcomes = new ArrayList<>();
-        StrongRequest request = new StrongRequest(KEY, action, fence, TIMEOUT_NANOS);
-        troupe.node(node).strongKeys().strong(request, outcomes::add);
+        StrongRequest request = new StrongRequest(KEY, action, fencingToken, TIMEOUT_NANOS);
+        cluster.node(node).strongKeys().execute(request, outcomes::add);
         return outcomes;
     }
 
-    private StrongOutcome done(String node, StrongRequest.Action action) {
-        return done(node, action, null);
+    private StrongOutcome executeAndWait(String node, StrongRequest.Action action) {
+        return executeAndWait(node, action, null);
     }
 
-    private StrongOutcome done(
-            String node, StrongRequest.Action action, @Nullable FencingToken fence) {
-        List<StrongOutcome> outcomes = ask(node, action, fence);
-        troupe.pass(TIMEOUT_NANOS / 1_000_000 + 100);
+    private StrongOutcome executeAndWait(
+            String node, StrongRequest.Action action, @Nullable FencingToken fencingToken) {
+        List<StrongOutcome> outcomes = submit(node, action, fencingToken);
+        cluster.advanceMillis(TIMEOUT_NANOS / 1_000_000 + 100);
         assertThat(outcomes).hasSize(1);
         return outcomes.getFirst();
     }
 
     private Version put(String node, Condition condition, String text) {
-        StrongOutcome outcome = done(node, new Change(condition, text(text)));
+        StrongOutcome outcome = executeAndWait(node, new Change(condition, text(text)));
         assertThat(outcome).isInstanceOf(Changed.class);
         return Objects.requireNonNull(((Changed) outcome).version());
     }
 
     @Test
-    void whatOneNodeWritesEveryNodeReads() {
-        assertThat(done("n1", StrongRequest.Read.READ)).isEqualTo(Absent.ABSENT);
+    void writeOnAnyNodeIsReadOnEveryNode() {
+        assertThat(executeAndWait("n1", StrongRequest.Read.READ)).isEqualTo(Absent.ABSENT);
 
         for (String writer : NODES) {
             Version version = put(writer, Condition.Always.ALWAYS, writer);
             for (String reader : NODES) {
-                assertThat(done(reader, StrongRequest.Read.READ))
+                assertThat(executeAndWait(reader, StrongRequest.Read.READ))
                         .isEqualTo(new Found(version, text(writer)));
             }
         }
     }
 
     @Test
-    void aConditionIsHeldAgainstWhatIsThere() {
+    void conditionIsCheckedAgainstTheCurrentVersion() {
         Version first = put("n1", Condition.Absent.ABSENT, "one");
         Change ifAbsent = new Change(Condition.Absent.ABSENT, text("two"));
-        assertThat(done("n2", ifAbsent)).isEqualTo(new ConditionFailed(first));
+        assertThat(executeAndWait("n2", ifAbsent)).isEqualTo(new ConditionFailed(first));
 
         Version second = put("n3", new Condition.Unchanged(first), "two");
         Change ifFirst = new Change(new Condition.Unchanged(first), Tombstone.TOMBSTONE);
-        assertThat(done("n4", ifFirst)).isEqualTo(new ConditionFailed(second));
+        assertThat(executeAndWait("n4", ifFirst)).isEqualTo(new ConditionFailed(second));
 
         StrongOutcome deleted =
-                done("n4", new Change(new Condition.Unchanged(second), Tombstone.TOMBSTONE));
+                executeAndWait(
+                        "n4", new Change(new Condition.Unchanged(second), Tombstone.TOMBSTONE));
         assertThat(deleted).isInstanceOf(Changed.class);
-        assertThat(done("n1", StrongRequest.Read.READ)).isEqualTo(Absent.ABSENT);
-        assertThat(done("n2", ifFirst)).isEqualTo(new ConditionFailed(null));
+        assertThat(executeAndWait("n1", StrongRequest.Read.READ)).isEqualTo(Absent.ABSENT);
+        assertThat(executeAndWait("n2", ifFirst)).isEqualTo(new ConditionFailed(null));
         assertThat(put("n2", Condition.Absent.ABSENT, "three")).isNotIn(first, second);
     }
 
     @Test
-    void whicheverNodeATokenCameToNoNodeServesALowerOne() {
+    void everyNodeRejectsLowerFencingTokenOnceAnyNodeSawAHigherOne() {
         Version version = put("n1", Condition.Always.ALWAYS, "one");
         long token = 0;
         for (String reader : NODES) {
-            FencingToken old = new FencingToken("lock", token);
-            FencingToken taken = new FencingToken("lock", ++token);
-            assertThat(done(reader, StrongRequest.Read.READ, taken))
+            FencingToken oldToken = new FencingToken("lock", token);
+            FencingToken newToken = new FencingToken("lock", ++token);
+            assertThat(executeAndWait(reader, StrongRequest.Read.READ, newToken))
                     .isEqualTo(new Found(version, text("one")));
-            for (String late : NODES) {
+            for (String node : NODES) {
                 Change change = new Change(Condition.Always.ALWAYS, text("late"));
-                assertThat(done(late, change, old)).isEqualTo(new Fenced(taken));
-                assertThat(done(late, StrongRequest.Read.READ, old)).isEqualTo(new Fenced(taken));
-                assertThat(done(late, StrongRequest.Read.READ, taken))
+                assertThat(executeAndWait(node, change, oldToken)).isEqualTo(new Fenced(newToken));
+                assertThat(executeAndWait(node, StrongRequest.Read.READ, oldToken))
+                        .isEqualTo(new Fenced(newToken));
+                assertThat(executeAndWait(node, StrongRequest.Read.READ, newToken))
                         .isEqualTo(new Found(version, text("one")));
             }
         }
     }
 
     @Test
-    void oneOfManyWhoWriteAtOnceUnderAConditionSucceeds() {
+    void exactlyOneOfManyConcurrentConditionalWritesSucceeds() {
         Version first = put("n1", Condition.Absent.ABSENT, "one");
-        List<List<StrongOutcome>> all = new ArrayList<>();
+        List<List<StrongOutcome>> outcomesPerRequest = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             String node = NODES.get(i % NODES.size());
-            all.add(ask(node, new Change(new Condition.Unchanged(first), text("by " + i))));
+            outcomesPerRequest.add(
+                    submit(node, new Change(new Condition.Unchanged(first), text("by " + i))));
         }
-        troupe.pass(6_000);
+        cluster.advanceMillis(6_000);
 
-        assertThat(all).allSatisfy(outcomes -> assertThat(outcomes).hasSize(1));
-        List<StrongOutcome> outcomes = all.stream().map(List::getFirst).toList();
-        assertThat(outcomes).filteredOn(one -> one instanceof Changed).hasSize(1);
+        assertThat(outcomesPerRequest).allSatisfy(outcomes -> assertThat(outcomes).hasSize(1));
+        List<StrongOutcome> outcomes = outcomesPerRequest.stream().map(List::getFirst).toList();
+        assertThat(outcomes).filteredOn(outcome -> outcome instanceof Changed).hasSize(1);
         assertThat(outcomes)
-                .filteredOn(one -> !(one instanceof Changed))
-                .allSatisfy(one -> assertThat(one).isInstanceOf(ConditionFailed.class));
+                .filteredOn(outcome -> !(outcome instanceof Changed))
+                .allSatisfy(outcome -> assertThat(outcome).isInstanceOf(ConditionFailed.class));
     }
 
     @Test
-    void requestsGoOnWithoutAnyOneReplica() {
+    void requestsSucceedWhenAnyOneNodeIsDown() {
         for (String dead : NODES) {
-            troupe.crash(dead);
-            String asked = dead.equals("n1") ? "n2" : "n1";
-            Version version = put(asked, Condition.Always.ALWAYS, "without " + dead);
-            troupe.start(dead);
-            troupe.pass(20);
+            cluster.crash(dead);
+            String coordinator = dead.equals("n1") ? "n2" : "n1";
+            Version version = put(coordinator, Condition.Always.ALWAYS, "without " + dead);
+            cluster.start(dead);
+            cluster.advanceMillis(20);
 
-            assertThat(done(dead, StrongRequest.Read.READ))
+            assertThat(executeAndWait(dead, StrongRequest.Read.READ))
                     .isEqualTo(new Found(version, text("without " + dead)));
         }
     }
 
     @Test
-    void whileAnyOneNodeStandsStillTheOthersAnswerWithinASecond() {
+    void requestsCompleteWithinASecondWhenAnyOneNodeIsPaused() {
         put("n1", Condition.Always.ALWAYS, "before");
         for (String paused : NODES) {
-            troupe.onArrival((to, _) -> !to.value().equals(paused));
+            cluster.setMessageFilter((to, _) -> !to.value().equals(paused));
             for (String node : NODES) {
                 if (!node.equals(paused)) {
                     Change change = new Change(Condition.Always.ALWAYS, text("by " + node));
-                    List<StrongOutcome> written = ask(node, change);
-                    troupe.pass(1_000);
+                    List<StrongOutcome> written = submit(node, change);
+                    cluster.advanceMillis(1_000);
                     assertThat(written).hasSize(1).first().isInstanceOf(Changed.class);
-                    List<StrongOutcome> read = ask(node, StrongRequest.Read.READ);
-                    troupe.pass(1_000);
+                    List<StrongOutcome> read = submit(node, StrongRequest.Read.READ);
+                    cluster.advanceMillis(1_000);
                     assertThat(read).hasSize(1).first().isInstanceOf(Found.class);
                 }
             }
-            troupe.onArrival((_, _) -> true);
-            troupe.pass(6_000);
+            cluster.setMessageFilter((_, _) -> true);
+            cluster.advanceMillis(6_000);
         }
     }
 
     @Test
-    void withoutAMajorityNothingIsAnswered() {
+    void readsAndWritesFailWithoutAMajority() {
         List<String> primaries =
-                ScriptedCluster.primaries(troupe.membership().ring(), KEY, 3).stream()
+                ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream()
                         .map(NodeId::value)
                         .toList();
         put(primaries.getFirst(), Condition.Always.ALWAYS, "kept");
-        primaries.subList(1, 3).forEach(troupe::crash);
+        primaries.subList(1, 3).forEach(cluster::crash);
 
-        StrongOutcome read = done(primaries.getFirst(), StrongRequest.Read.READ);
+        StrongOutcome read = executeAndWait(primaries.getFirst(), StrongRequest.Read.READ);
         StrongOutcome written =
-                done(primaries.getFirst(), new Change(Condition.Always.ALWAYS, text("lost")));
+                executeAndWait(
+                        primaries.getFirst(), new Change(Condition.Always.ALWAYS, text("lost")));
 
         assertThat(read).isInstanceOf(Failure.QuorumNotMet.class);
         assertThat(written).isInstanceOf(Failure.QuorumNotMet.class);
@@ -195,77 +199,77 @@ class StrongKeysTest {
     }
 
     @Test
-    void aChangeOfTheRingLeavesTheNewestValues() {
+    void ringChangePreservesTheNewestValue() {
         Version version = put("n1", Condition.Always.ALWAYS, "before");
-        troupe.join("n5");
-        troupe.start("n5");
-        StrongScriptedCluster.register(troupe, "n5");
-        troupe.pass(1_000);
+        cluster.join("n5");
+        cluster.start("n5");
+        StrongScriptedCluster.registerDisk(cluster, "n5");
+        cluster.advanceMillis(1_000);
         for (int step = 0; step < 3; step++) {
             for (String node : NODES) {
-                assertThat(done(node, StrongRequest.Read.READ))
+                assertThat(executeAndWait(node, StrongRequest.Read.READ))
                         .as("%s at step %d", node, step)
                         .isInstanceOf(Found.class);
                 version = put(node, new Condition.Unchanged(version), node + " at " + step);
             }
             if (step < 2) {
-                troupe.advance();
-                troupe.pass(1_000);
+                cluster.advanceRingChange();
+                cluster.advanceMillis(1_000);
             }
         }
         for (String node : List.of("n1", "n2", "n3", "n4", "n5")) {
-            assertThat(done(node, StrongRequest.Read.READ))
+            assertThat(executeAndWait(node, StrongRequest.Read.READ))
                     .isEqualTo(new Found(version, text("n4 at 2")));
         }
     }
 
     @Test
-    void aSecondWriteTakesOneRoundAndAReadOneRequest() {
-        String proposer = StrongScriptedCluster.primaries(troupe, "k").getFirst();
-        StrongScriptedCluster.change(troupe, proposer, "k", "one");
-        StrongScriptedCluster.change(troupe, proposer, "k", "two");
-        assertThat(StrongScriptedCluster.read(troupe, proposer, "k")).isEqualTo("two");
+    void secondWriteSkipsPhase1AndReadNeedsOnePeerRequest() {
+        String proposer = StrongScriptedCluster.primaries(cluster, "k").getFirst();
+        StrongScriptedCluster.putOrDelete(cluster, proposer, "k", "one");
+        StrongScriptedCluster.putOrDelete(cluster, proposer, "k", "two");
+        assertThat(StrongScriptedCluster.read(cluster, proposer, "k")).isEqualTo("two");
 
-        assertThat(troupe.count(Event.STRONG_PREPARE)).isOne();
-        assertThat(troupe.said(proposer, RegisterRequest.Ask.class))
-                .extracting(RegisterRequest.Ask::request)
+        assertThat(cluster.count(Event.STRONG_PREPARE)).isOne();
+        assertThat(cluster.sentBy(proposer, RegisterRequest.AcceptorCall.class))
+                .extracting(RegisterRequest.AcceptorCall::request)
                 .hasSize(2 + 2 + 2 + 1)
-                .endsWith(AcceptorRequest.Read.OUTLINE);
+                .endsWith(AcceptorRequest.Read.WITHOUT_VALUE);
     }
 
     @Test
-    void aCachedBallotIsUsedOnceAlsoWhereItsRoundComesToNothing() {
-        List<String> primaries = StrongScriptedCluster.primaries(troupe, "k");
+    void cachedBallotIsNotReusedAfterItsRoundFails() {
+        List<String> primaries = StrongScriptedCluster.primaries(cluster, "k");
         String proposer = primaries.getFirst();
-        StrongScriptedCluster.change(troupe, proposer, "k", "first");
-        Ballot cached = accepts(proposer).getLast().next();
+        StrongScriptedCluster.putOrDelete(cluster, proposer, "k", "first");
+        Ballot cached = sentAccepts(proposer).getLast().nextBallot();
         // Only the proposer's own replica votes in the cached ballot, so it is in no message.
-        primaries.subList(1, 3).forEach(troupe::crash);
-        assertThat(done(proposer, StrongScriptedCluster.write("lost", null)))
+        primaries.subList(1, 3).forEach(cluster::crash);
+        assertThat(executeAndWait(proposer, StrongScriptedCluster.unconditionalWrite("lost", null)))
                 .isInstanceOf(Failure.class);
-        primaries.subList(1, 3).forEach(node -> StrongScriptedCluster.start(troupe, node));
+        primaries.subList(1, 3).forEach(node -> StrongScriptedCluster.start(cluster, node));
 
-        StrongScriptedCluster.change(troupe, proposer, "k", "last");
+        StrongScriptedCluster.putOrDelete(cluster, proposer, "k", "last");
 
-        assertThat(accepts(proposer))
+        assertThat(sentAccepts(proposer))
                 .extracting(AcceptorRequest.Accept::ballot)
                 .doesNotContain(cached);
     }
 
-    private List<AcceptorRequest.Accept> accepts(String proposer) {
-        return troupe.said(proposer, RegisterRequest.Ask.class).stream()
-                .map(RegisterRequest.Ask::request)
+    private List<AcceptorRequest.Accept> sentAccepts(String proposer) {
+        return cluster.sentBy(proposer, RegisterRequest.AcceptorCall.class).stream()
+                .map(RegisterRequest.AcceptorCall::request)
                 .filter(AcceptorRequest.Accept.class::isInstance)
                 .map(AcceptorRequest.Accept.class::cast)
                 .toList();
     }
 
     @Test
-    void aNodeThatDoesNotKnowTheCopiesAsksNobody() {
+    void nodeWithoutStrongReplicaCountIsNotReadyAndSendsNothing() {
         ScriptedCluster fresh = new ScriptedCluster(5, 4);
-        fresh.node("n1").findDisk(_ -> {});
+        fresh.node("n1").loadDiskId(_ -> {});
 
         assertThat(StrongScriptedCluster.read(fresh, "n1", "k")).isEqualTo("NotReady");
-        assertThat(fresh.said("n1", RegisterRequest.Ask.class)).isEmpty();
+        assertThat(fresh.sentBy("n1", RegisterRequest.AcceptorCall.class)).isEmpty();
     }
 }

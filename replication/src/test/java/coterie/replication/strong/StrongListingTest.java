@@ -2,10 +2,10 @@ package coterie.replication.strong;
 
 import static coterie.replication.strong.StrongScriptedCluster.NODES;
 import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
-import static coterie.replication.strong.StrongScriptedCluster.change;
-import static coterie.replication.strong.StrongScriptedCluster.first;
-import static coterie.replication.strong.StrongScriptedCluster.founded;
-import static coterie.replication.strong.StrongScriptedCluster.page;
+import static coterie.replication.strong.StrongScriptedCluster.awaitOutcome;
+import static coterie.replication.strong.StrongScriptedCluster.bootstrap;
+import static coterie.replication.strong.StrongScriptedCluster.listPage;
+import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Failure;
@@ -28,92 +28,92 @@ class StrongListingTest {
 
     private static final List<String> KEYS =
             IntStream.range(10, 30).mapToObj(i -> "k" + i).toList();
-    private static final int ALL = ListRequest.MAX_LIMIT;
+    private static final int MAX_LIMIT = ListRequest.MAX_LIMIT;
 
-    private final ScriptedCluster troupe = founded(NODES.size());
+    private final ScriptedCluster cluster = bootstrap(NODES.size());
 
     private void putAll() {
-        KEYS.forEach(key -> change(troupe, "n1", key, "v"));
+        KEYS.forEach(key -> putOrDelete(cluster, "n1", key, "v"));
     }
 
-    private List<String> listed(String node) {
-        return StrongScriptedCluster.listed(troupe, node, "", ALL);
+    private List<String> listKeysAt(String node) {
+        return StrongScriptedCluster.listAllKeys(cluster, node, "", MAX_LIMIT);
     }
 
     @Test
     void everyNodeListsTheKeysThatHaveAValue() {
-        assertThat(listed("n1")).isEmpty();
+        assertThat(listKeysAt("n1")).isEmpty();
         putAll();
-        change(troupe, "n2", "k15", null);
-        change(troupe, "n3", "never", null);
+        putOrDelete(cluster, "n2", "k15", null);
+        putOrDelete(cluster, "n3", "never", null);
 
-        List<String> left = KEYS.stream().filter(key -> !key.equals("k15")).toList();
+        List<String> remaining = KEYS.stream().filter(key -> !key.equals("k15")).toList();
         for (String node : NODES) {
-            assertThat(listed(node)).as("asked at %s", node).isEqualTo(left);
+            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(remaining);
         }
-        assertThat(StrongScriptedCluster.listed(troupe, "n4", "k2", 3))
-                .isEqualTo(left.stream().filter(key -> key.startsWith("k2")).toList());
-        assertThat(page(troupe, "n1", "", left.size(), null))
+        assertThat(StrongScriptedCluster.listAllKeys(cluster, "n4", "k2", 3))
+                .isEqualTo(remaining.stream().filter(key -> key.startsWith("k2")).toList());
+        assertThat(listPage(cluster, "n1", "", remaining.size(), null))
                 .extracting(page -> ((ListOutcome.Listed) page).next())
                 .as("there is no page after the last key")
                 .isNull();
     }
 
     @Test
-    void whatAReplicaHasMissedIsListedAndWhatItHasMissedTheDeleteOfIsNot() {
-        KEYS.subList(0, 10).forEach(key -> change(troupe, "n1", key, "v"));
-        troupe.crash("n2");
-        KEYS.subList(0, 10).forEach(key -> change(troupe, "n1", key, null));
-        KEYS.subList(10, 20).forEach(key -> change(troupe, "n1", key, "v"));
-        troupe.start("n2");
-        troupe.pass(20);
+    void listingReflectsWritesAndDeletesThatOneReplicaMissed() {
+        KEYS.subList(0, 10).forEach(key -> putOrDelete(cluster, "n1", key, "v"));
+        cluster.crash("n2");
+        KEYS.subList(0, 10).forEach(key -> putOrDelete(cluster, "n1", key, null));
+        KEYS.subList(10, 20).forEach(key -> putOrDelete(cluster, "n1", key, "v"));
+        cluster.start("n2");
+        cluster.advanceMillis(20);
 
         for (String node : NODES) {
-            assertThat(listed(node)).as("asked at %s", node).isEqualTo(KEYS.subList(10, 20));
+            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(KEYS.subList(10, 20));
         }
     }
 
     @Test
-    void withoutAMajorityNothingIsListed() {
+    void listingFailsWithoutAMajority() {
         putAll();
-        List.of("n2", "n3", "n4").forEach(troupe::crash);
+        List.of("n2", "n3", "n4").forEach(cluster::crash);
 
-        ListOutcome outcome = page(troupe, "n1", "", ALL, null);
+        ListOutcome outcome = listPage(cluster, "n1", "", MAX_LIMIT, null);
 
         assertThat(outcome).isInstanceOf(Failure.QuorumNotMet.class);
         assertThat(((Failure.QuorumNotMet) outcome).required()).isEqualTo(2);
     }
 
     @Test
-    void whileAnyOneNodeStandsStillTheOthersListWithinASecond() {
+    void listingCompletesWithinASecondWhenAnyOneNodeIsPaused() {
         putAll();
         for (String paused : NODES) {
-            troupe.onArrival((to, _) -> !to.value().equals(paused));
+            cluster.setMessageFilter((to, _) -> !to.value().equals(paused));
             for (String node : NODES) {
                 if (!node.equals(paused)) {
                     List<ListOutcome> outcomes = new ArrayList<>();
                     ListRequest request =
-                            new ListRequest("b", new byte[0], null, ALL, TIMEOUT_NANOS);
-                    troupe.node(node).strongKeys().listStrong(request, outcomes::add);
-                    troupe.pass(1_000);
+                            new ListRequest("b", new byte[0], null, MAX_LIMIT, TIMEOUT_NANOS);
+                    cluster.node(node).strongKeys().listStrong(request, outcomes::add);
+                    cluster.advanceMillis(1_000);
                     assertThat(outcomes)
                             .as("%s without %s", node, paused)
                             .singleElement()
                             .isInstanceOf(ListOutcome.Listed.class);
                 }
             }
-            troupe.onArrival((_, _) -> true);
-            troupe.pass(6_000);
+            cluster.setMessageFilter((_, _) -> true);
+            cluster.advanceMillis(6_000);
         }
     }
 
     @Test
-    void aReplicaThatIsSilentIsWaitedForUntilTheTimeIsUp() {
+    void listingTimesOutWhenReplicasDoNotRespond() {
         putAll();
-        troupe.onArrival(
+        cluster.setMessageFilter(
                 (to, message) -> to.value().equals("n1") || !(message instanceof ListRegisters));
 
-        ListOutcome outcome = page(troupe, "n1", "", ALL, null);
+        ListOutcome outcome = listPage(cluster, "n1", "", MAX_LIMIT, null);
 
         assertThat(outcome).isInstanceOf(Failure.QuorumNotMet.class);
         assertThat(((Failure.QuorumNotMet) outcome).replicas())
@@ -122,28 +122,28 @@ class StrongListingTest {
     }
 
     @Test
-    void aReplicaWhoseDiskWasLostDoesNotCount() {
+    void listingIgnoresReplicaThatLostItsDisk() {
         putAll();
-        troupe.crash("n1");
-        troupe.wipe("n1");
-        troupe.start("n1");
-        troupe.pass(20);
+        cluster.crash("n1");
+        cluster.wipe("n1");
+        cluster.start("n1");
+        cluster.advanceMillis(20);
 
         for (String node : NODES) {
-            assertThat(listed(node)).as("asked at %s", node).isEqualTo(KEYS);
+            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(KEYS);
         }
     }
 
     @Test
     void aListingThatFailsNamesTheReplicasThatWereNotReady() {
         for (String node : List.of("n2", "n3", "n4")) {
-            troupe.crash(node);
-            troupe.wipe(node);
-            troupe.start(node);
+            cluster.crash(node);
+            cluster.wipe(node);
+            cluster.start(node);
         }
-        troupe.pass(20);
+        cluster.advanceMillis(20);
 
-        ListOutcome outcome = page(troupe, "n1", "", ALL, null);
+        ListOutcome outcome = listPage(cluster, "n1", "", MAX_LIMIT, null);
 
         assertThat(outcome).isInstanceOf(Failure.QuorumNotMet.class);
         assertThat(((Failure.QuorumNotMet) outcome).replicas())
@@ -153,68 +153,74 @@ class StrongListingTest {
     }
 
     @Test
-    void allIsListedAtEachStepOfAChangeOfTheRing() {
+    void listingIsCompleteAtEachStepOfARingChange() {
         putAll();
-        troupe.join("n5");
-        troupe.start("n5");
-        StrongScriptedCluster.register(troupe, "n5");
+        cluster.join("n5");
+        cluster.start("n5");
+        StrongScriptedCluster.registerDisk(cluster, "n5");
         for (int step = 0; step < 3; step++) {
             for (String node : NODES) {
-                assertThat(listed(node)).as("%s at step %d", node, step).isEqualTo(KEYS);
+                assertThat(listKeysAt(node)).as("%s at step %d", node, step).isEqualTo(KEYS);
             }
-            troupe.pass(1_000);
+            cluster.advanceMillis(1_000);
             if (step < 2) {
-                troupe.advance();
+                cluster.advanceRingChange();
             }
         }
-        assertThat(listed("n5")).isEqualTo(KEYS);
+        assertThat(listKeysAt("n5")).isEqualTo(KEYS);
     }
 
     @Test
-    void aListingThatTheRingChangesUnderGoesOnByTheNewOne() {
+    void listingInProgressContinuesOnTheNewRing() {
         putAll();
         List<ListOutcome> outcomes = new ArrayList<>();
-        troupe.node("n1")
+        cluster.node("n1")
                 .strongKeys()
                 .listStrong(
-                        new ListRequest("b", new byte[0], null, ALL, TIMEOUT_NANOS), outcomes::add);
-        troupe.join("n5");
+                        new ListRequest("b", new byte[0], null, MAX_LIMIT, TIMEOUT_NANOS),
+                        outcomes::add);
+        cluster.join("n5");
         assertThat(outcomes).isEmpty();
 
-        assertThat(first(troupe, outcomes)).isInstanceOf(ListOutcome.Listed.class);
+        assertThat(awaitOutcome(cluster, outcomes)).isInstanceOf(ListOutcome.Listed.class);
         assertThat(((ListOutcome.Listed) outcomes.getFirst()).keys()).hasSize(KEYS.size());
     }
 
     @Test
-    void manyDeletedKeysInARowAreGoneThroughInGrowingSteps() {
+    void listingSkipsManyDeletedKeysWithFewRequests() {
         IntStream.range(1_000, 1_400)
                 .forEach(i -> {
-                    change(troupe, "n1", "d" + i, "v");
-                    change(troupe, "n1", "d" + i, null);
+                    putOrDelete(cluster, "n1", "d" + i, "v");
+                    putOrDelete(cluster, "n1", "d" + i, null);
                 });
-        change(troupe, "n1", "e", "v");
+        putOrDelete(cluster, "n1", "e", "v");
 
-        int before = requests();
-        assertThat(StrongScriptedCluster.listed(troupe, "n1", "", 1)).containsExactly("e");
-        assertThat(requests() - before).isLessThan(100);
+        int before = sentListRequests();
+        assertThat(StrongScriptedCluster.listAllKeys(cluster, "n1", "", 1)).containsExactly("e");
+        assertThat(sentListRequests() - before).isLessThan(100);
     }
 
-    private int requests() {
-        return troupe.said("n1", ListRegisters.class).size();
+    private int sentListRequests() {
+        return cluster.sentBy("n1", ListRegisters.class).size();
     }
 
     /**
      * What happens, one after the other.
      *
-     * @param absent the node that is away from one step to another
+     * @param downNode the node that is away from one step to another
      */
     private record Schedule(
-            int nodes, List<Step> steps, String absent, int from, int until, int limit) {
+            int nodes,
+            List<Step> steps,
+            String downNode,
+            int crashStep,
+            int restartStep,
+            int limit) {
 
         /** A key is written, or deleted. */
         record Step(String key, boolean isWrite, int node) {}
 
-        static Schedule from(RandomGenerator random) {
+        static Schedule generate(RandomGenerator random) {
             int nodes = random.nextInt(3, 5);
             List<Step> steps =
                     Stream.generate(() ->
@@ -224,49 +230,50 @@ class StrongListingTest {
                                             random.nextInt(nodes)))
                             .limit(random.nextInt(5, 40))
                             .toList();
-            int from = random.nextInt(steps.size());
+            int crashStep = random.nextInt(steps.size());
             return new Schedule(
                     nodes,
                     steps,
                     NODES.get(random.nextInt(nodes)),
-                    from,
-                    random.nextInt(from, steps.size() + 3),
+                    crashStep,
+                    random.nextInt(crashStep, steps.size() + 3),
                     random.nextInt(1, 10));
         }
     }
 
     @Test
-    void aListingIsWhatWasWrittenAndNotDeletedWhoeverWasAway() {
+    void listingMatchesModelForRandomWritesDeletesAndOutages() {
         Property.forAll(
                 150,
-                Schedule::from,
+                Schedule::generate,
                 schedule -> {
-                    ScriptedCluster cluster = founded(schedule.nodes());
+                    ScriptedCluster cluster = bootstrap(schedule.nodes());
                     SortedSet<String> model = new TreeSet<>();
-                    boolean isAway = false;
+                    boolean isDown = false;
                     for (int i = 0; i < schedule.steps().size(); i++) {
-                        if (i == schedule.from()) {
-                            cluster.crash(schedule.absent());
-                            isAway = true;
+                        if (i == schedule.crashStep()) {
+                            cluster.crash(schedule.downNode());
+                            isDown = true;
                         }
-                        if (i == schedule.until()) {
-                            cluster.start(schedule.absent());
-                            cluster.pass(20);
-                            isAway = false;
+                        if (i == schedule.restartStep()) {
+                            cluster.start(schedule.downNode());
+                            cluster.advanceMillis(20);
+                            isDown = false;
                         }
                         Schedule.Step step = schedule.steps().get(i);
-                        String asked = NODES.get(step.node());
-                        if (isAway && asked.equals(schedule.absent())) {
-                            asked = NODES.get((step.node() + 1) % schedule.nodes());
+                        String coordinator = NODES.get(step.node());
+                        if (isDown && coordinator.equals(schedule.downNode())) {
+                            coordinator = NODES.get((step.node() + 1) % schedule.nodes());
                         }
-                        change(cluster, asked, step.key(), step.isWrite() ? "v" + i : null);
+                        putOrDelete(
+                                cluster, coordinator, step.key(), step.isWrite() ? "v" + i : null);
                         boolean _ =
                                 step.isWrite() ? model.add(step.key()) : model.remove(step.key());
                     }
                     for (String node : NODES.subList(0, schedule.nodes())) {
-                        if (!isAway || !node.equals(schedule.absent())) {
+                        if (!isDown || !node.equals(schedule.downNode())) {
                             assertThat(
-                                            StrongScriptedCluster.listed(
+                                            StrongScriptedCluster.listAllKeys(
                                                     cluster, node, "", schedule.limit()))
                                     .as("asked at %s", node)
                                     .containsExactlyElementsOf(model);

@@ -1,15 +1,15 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongScriptedCluster.cells;
-import static coterie.replication.strong.StrongScriptedCluster.change;
-import static coterie.replication.strong.StrongScriptedCluster.first;
+import static coterie.replication.strong.StrongScriptedCluster.awaitOutcome;
 import static coterie.replication.strong.StrongScriptedCluster.key;
 import static coterie.replication.strong.StrongScriptedCluster.primaries;
+import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static coterie.replication.strong.StrongScriptedCluster.read;
+import static coterie.replication.strong.StrongScriptedCluster.registerRows;
 import static coterie.replication.strong.StrongScriptedCluster.send;
 import static coterie.replication.strong.StrongScriptedCluster.start;
 import static coterie.replication.strong.StrongScriptedCluster.sweep;
-import static coterie.replication.strong.StrongScriptedCluster.write;
+import static coterie.replication.strong.StrongScriptedCluster.unconditionalWrite;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +25,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
-import coterie.storage.table.CellRows;
+import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.ShardTable;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -38,350 +38,357 @@ class StrongRepairTest {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
     /** After which a node has swept of its own accord. */
-    private static final long SWEPT_MILLIS = 3 * SweepScheduler.SETTLE_NANOS / 1_000_000;
+    private static final long SWEEP_WAIT_MILLIS = 3 * SweepScheduler.START_DELAY_NANOS / 1_000_000;
 
-    private final ScriptedCluster troupe = StrongScriptedCluster.founded(NODES.size());
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(NODES.size());
 
     /** The values that the node has voted for, or heard of. */
-    private List<String> values(String node) {
-        return cells(troupe, node).stream()
-                .flatMap(one -> Stream.ofNullable(RegisterCell.of(one.cell())))
-                .flatMap(cell -> Stream.ofNullable(cell.register().state().content()))
+    private List<String> storedValues(String node) {
+        return registerRows(cluster, node).stream()
+                .flatMap(entry -> Stream.ofNullable(StoredRegister.decode(entry.row())))
+                .flatMap(stored -> Stream.ofNullable(stored.register().state().content()))
                 .map(content -> new String(content.bytes(), UTF_8))
                 .toList();
     }
 
     private void loseDisks(String... nodes) {
         for (String node : nodes) {
-            troupe.crash(node);
-            troupe.wipe(node);
+            cluster.crash(node);
+            cluster.wipe(node);
         }
         for (String node : nodes) {
-            start(troupe, node);
+            start(cluster, node);
         }
-        troupe.pass(5_000);
+        cluster.advanceMillis(5_000);
     }
 
     private void acceptLoss() {
-        troupe.agree(new Command.AcceptLoss(troupe.membership().epoch()));
-        troupe.pass(SWEPT_MILLIS);
+        cluster.applyMetadata(new Command.AcceptLoss(cluster.membership().epoch()));
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
     }
 
     @Test
-    void aReplicaThatWasDownGetsWhatItMissedPageByPage() {
-        troupe.crash("n3");
-        IntStream.range(0, 600).forEach(i -> change(troupe, "n1", "k" + i, "v"));
-        troupe.pass(SWEPT_MILLIS);
+    void restartedReplicaReceivesSeveralPagesOfMissedWrites() {
+        cluster.crash("n3");
+        IntStream.range(0, 600).forEach(i -> putOrDelete(cluster, "n1", "k" + i, "v"));
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
 
-        start(troupe, "n3");
-        troupe.pass(SWEPT_MILLIS);
+        start(cluster, "n3");
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
 
-        assertThat(values("n3")).hasSize(600);
+        assertThat(storedValues("n3")).hasSize(600);
     }
 
     @Test
     void aRoundComparesOnlyTheRegistersThatHaveChangedAndRepairsThem() {
-        IntStream.range(0, 300).forEach(i -> change(troupe, "n1", "k" + i, "old"));
-        troupe.pass(SWEPT_MILLIS);
-        sweep(troupe, NODES);
-        int earlier = troupe.said("n1", RegisterRequest.Compare.class).size();
+        IntStream.range(0, 300).forEach(i -> putOrDelete(cluster, "n1", "k" + i, "old"));
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
+        sweep(cluster, NODES);
+        int earlierRequests = cluster.sentBy("n1", RegisterRequest.Compare.class).size();
 
-        troupe.onArrival((to, message) ->
+        cluster.setMessageFilter((to, message) ->
                 !(to.equals(ScriptedCluster.id("n3")) && message instanceof RegisterRequest<?>));
-        change(troupe, "n1", "k7", "new");
-        sweep(troupe, List.of("n1"));
-        assertThat(values("n3")).doesNotContain("new");
-        troupe.onArrival((_, _) -> true);
-        troupe.pass(SWEPT_MILLIS);
-        sweep(troupe, List.of("n1"));
+        putOrDelete(cluster, "n1", "k7", "new");
+        sweep(cluster, List.of("n1"));
+        assertThat(storedValues("n3")).doesNotContain("new");
+        cluster.setMessageFilter((_, _) -> true);
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
+        sweep(cluster, List.of("n1"));
 
-        assertThat(values("n3")).containsOnlyOnce("new");
-        assertThat(troupe.said("n1", RegisterRequest.Compare.class).stream().skip(earlier))
+        assertThat(storedValues("n3")).containsOnlyOnce("new");
+        assertThat(
+                        cluster.sentBy("n1", RegisterRequest.Compare.class).stream()
+                                .skip(earlierRequests))
                 .isNotEmpty()
                 .allSatisfy(compare -> assertThat(compare.ballots()).containsOnlyKeys(key("k7")));
     }
 
     @Test
-    void aDamagedRegisterIsRepairedThoughNobodyReadsIt() {
-        change(troupe, "n1", "k", "v");
-        troupe.damage("n2", key("k"));
-        assertThat(values("n2")).isEmpty();
+    void sweepRepairsCorruptRegisterWithoutARead() {
+        putOrDelete(cluster, "n1", "k", "v");
+        cluster.corrupt("n2", key("k"));
+        assertThat(storedValues("n2")).isEmpty();
 
-        sweep(troupe, List.of("n2"));
+        sweep(cluster, List.of("n2"));
 
-        assertThat(values("n2")).containsExactly("v");
+        assertThat(storedValues("n2")).containsExactly("v");
     }
 
     @Test
     void aTombstoneStaysUntilEveryReplicaHasVotedForIt() {
-        change(troupe, "n1", "k", "v");
-        troupe.crash("n3");
-        change(troupe, "n1", "k", null);
-        troupe.pass(SWEPT_MILLIS);
-        assertThat(cells(troupe, "n1")).hasSize(1);
+        putOrDelete(cluster, "n1", "k", "v");
+        cluster.crash("n3");
+        putOrDelete(cluster, "n1", "k", null);
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
+        assertThat(registerRows(cluster, "n1")).hasSize(1);
 
-        start(troupe, "n3");
-        troupe.pass(SWEPT_MILLIS);
-        sweep(troupe, NODES);
+        start(cluster, "n3");
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
+        sweep(cluster, NODES);
 
-        NODES.forEach(node -> assertThat(cells(troupe, node)).isEmpty());
-        assertThat(read(troupe, "n3", "k")).isEqualTo("Absent");
+        NODES.forEach(node -> assertThat(registerRows(cluster, node)).isEmpty());
+        assertThat(read(cluster, "n3", "k")).isEqualTo("Absent");
     }
 
     @Test
-    void aPromiseWithoutAValueLeavesNothing() {
-        change(troupe, "n1", "never written", null);
-        assertThat(cells(troupe, "n1")).hasSize(1);
+    void registerWithOnlyAPromiseIsPurged() {
+        putOrDelete(cluster, "n1", "never written", null);
+        assertThat(registerRows(cluster, "n1")).hasSize(1);
 
-        troupe.pass(SWEPT_MILLIS);
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
 
-        NODES.forEach(node -> assertThat(cells(troupe, node)).isEmpty());
+        NODES.forEach(node -> assertThat(registerRows(cluster, node)).isEmpty());
     }
 
     @Test
-    void aValueOutlastsTheLossOfEveryDiskInTurn() {
-        change(troupe, "n1", "k", "v");
+    void valueSurvivesLossOfAllDisksOneAtATime() {
+        putOrDelete(cluster, "n1", "k", "v");
 
         NODES.forEach(this::loseDisks);
 
-        assertThat(read(troupe, "n1", "k")).isEqualTo("v");
+        assertThat(read(cluster, "n1", "k")).isEqualTo("v");
     }
 
     /** So it is after {@code recover}. */
     @Test
     void replicasThatSkipEpochsKeepTheirRegisters() {
-        change(troupe, "n1", "k", "v");
+        putOrDelete(cluster, "n1", "k", "v");
 
-        troupe.agree(new Command.NewGeneration(new Epoch(1_000_000)));
+        cluster.applyMetadata(new Command.NewGeneration(new Epoch(1_000_000)));
 
-        assertThat(read(troupe, "n1", "k")).isEqualTo("v");
+        assertThat(read(cluster, "n1", "k")).isEqualTo("v");
     }
 
     @Test
-    void aReplicaThatStaysInAShorterListLearnsWhatItMissed() {
-        troupe.crash("n3");
-        change(troupe, "n1", "k", "v");
-        start(troupe, "n3");
+    void remainingReplicaCatchesUpWhenTheReplicaSetShrinks() {
+        cluster.crash("n3");
+        putOrDelete(cluster, "n1", "k", "v");
+        start(cluster, "n3");
 
-        troupe.begin(new RingChange.Leave(ScriptedCluster.id("n1"), true));
-        troupe.pass(3_000);
+        cluster.beginRingChange(new RingChange.Leave(ScriptedCluster.id("n1"), true));
+        cluster.advanceMillis(3_000);
 
-        assertThat(troupe.node("n3").strongKeys().strongStatus()).isEqualTo(StrongStatus.NONE);
-        assertThat(values("n3")).containsExactly("v");
+        assertThat(cluster.node("n3").strongKeys().strongStatus()).isEqualTo(StrongStatus.NONE);
+        assertThat(storedValues("n3")).containsExactly("v");
     }
 
-    private void reshape(String node, int weight) {
-        troupe.begin(
+    private void changeWeight(String node, int weight) {
+        cluster.beginRingChange(
                 new RingChange.Reshape(
                         new Member(ScriptedCluster.id(node), Member.DEFAULT_ZONE, weight)));
         for (int step = 0; step < 2; step++) {
-            troupe.pass(2_000);
-            troupe.advance();
+            cluster.advanceMillis(2_000);
+            cluster.advanceRingChange();
         }
-        troupe.pass(SWEPT_MILLIS);
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
     }
 
-    private void addFourth() {
-        troupe.join("n4");
-        start(troupe, "n4");
+    private void addFourthNode() {
+        cluster.join("n4");
+        start(cluster, "n4");
         for (int step = 0; step < 2; step++) {
-            troupe.pass(2_000);
-            troupe.advance();
+            cluster.advanceMillis(2_000);
+            cluster.advanceRingChange();
         }
     }
 
     @Test
-    void aReplicaThatLeftAndCameBackWhileItWasDownBringsNoDeletedValueBack() {
-        addFourth();
+    void replicaRemovedAndReaddedWhileDownDoesNotResurrectDeletedValues() {
+        addFourthNode();
         List<String> keys = IntStream.range(0, 20).mapToObj(i -> "k" + i).toList();
-        keys.forEach(key -> change(troupe, "n1", key, "v"));
-        troupe.crash("n4");
-        reshape("n4", 0);
-        keys.forEach(key -> change(troupe, "n1", key, null));
-        troupe.pass(2_000);
-        sweep(troupe, NODES);
-        assertThat(cells(troupe, "n1")).isEmpty();
-        reshape("n4", 1);
+        keys.forEach(key -> putOrDelete(cluster, "n1", key, "v"));
+        cluster.crash("n4");
+        changeWeight("n4", 0);
+        keys.forEach(key -> putOrDelete(cluster, "n1", key, null));
+        cluster.advanceMillis(2_000);
+        sweep(cluster, NODES);
+        assertThat(registerRows(cluster, "n1")).isEmpty();
+        changeWeight("n4", 1);
 
-        start(troupe, "n4");
-        troupe.pass(SWEPT_MILLIS);
+        start(cluster, "n4");
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
 
-        assertThat(cells(troupe, "n4")).isEmpty();
-        keys.forEach(key -> assertThat(read(troupe, "n4", key)).isEqualTo("Absent"));
+        assertThat(registerRows(cluster, "n4")).isEmpty();
+        keys.forEach(key -> assertThat(read(cluster, "n4", key)).isEqualTo("Absent"));
     }
 
     @Test
-    void aReplicaThatIsInNoListRemovesItsRegisters() {
-        IntStream.range(0, 20).forEach(i -> change(troupe, "n1", "k" + i, "v"));
-        addFourth();
+    void nodeThatIsNoLongerAReplicaRemovesItsRegisters() {
+        IntStream.range(0, 20).forEach(i -> putOrDelete(cluster, "n1", "k" + i, "v"));
+        addFourthNode();
 
-        reshape("n1", 0);
+        changeWeight("n1", 0);
 
-        assertThat(cells(troupe, "n1")).isEmpty();
-        assertThat(values("n4")).hasSize(20);
+        assertThat(registerRows(cluster, "n1")).isEmpty();
+        assertThat(storedValues("n4")).hasSize(20);
     }
 
     @Test
-    void withTwoDisksLostAKeyIsSilentUntilTheLossIsAccepted() {
-        change(troupe, "n1", "k", "v");
+    void keyIsUnavailableAfterTwoDiskLossesUntilTheLossIsAccepted() {
+        putOrDelete(cluster, "n1", "k", "v");
         loseDisks("n2", "n3");
-        assertThat(read(troupe, "n2", "k")).isEqualTo("QuorumNotMet");
-        assertThat(troupe.node("n2").strongKeys().strongStatus().lostPartitions()).isEqualTo(4);
+        assertThat(read(cluster, "n2", "k")).isEqualTo("QuorumNotMet");
+        assertThat(cluster.node("n2").strongKeys().strongStatus().lostPartitions()).isEqualTo(4);
 
         acceptLoss();
 
-        assertThat(read(troupe, "n2", "k")).isEqualTo("v");
-        assertThat(troupe.node("n2").strongKeys().strongStatus()).isEqualTo(StrongStatus.NONE);
+        assertThat(read(cluster, "n2", "k")).isEqualTo("v");
+        assertThat(cluster.node("n2").strongKeys().strongStatus()).isEqualTo(StrongStatus.NONE);
     }
 
     @Test
-    void anOldDirectoryThatNoMemberHasAnsweredYetCountsInNoQuorum() {
-        change(troupe, "n1", "k", "old");
-        troupe.stop("n1");
-        ScriptedCluster.DirectoryCopy backup = troupe.copy("n1");
-        start(troupe, "n1");
-        troupe.crash("n2");
-        change(troupe, "n1", "k", "new");
-        List.of("n1", "n3").forEach(troupe::crash);
-        troupe.putBack("n1", backup);
-        troupe.onArrival((to, message) ->
+    void restoredDirectoryCountsInNoQuorumUntilAMemberReplies() {
+        putOrDelete(cluster, "n1", "k", "old");
+        cluster.stop("n1");
+        ScriptedCluster.DirectoryCopy backup = cluster.copyDirectory("n1");
+        start(cluster, "n1");
+        cluster.crash("n2");
+        putOrDelete(cluster, "n1", "k", "new");
+        List.of("n1", "n3").forEach(cluster::crash);
+        cluster.restoreDirectory("n1", backup);
+        cluster.setMessageFilter((to, message) ->
                 !(message instanceof WitnessReply && to.equals(ScriptedCluster.id("n1"))));
-        List.of("n1", "n2").forEach(node -> start(troupe, node));
-        troupe.pass(10_000);
+        List.of("n1", "n2").forEach(node -> start(cluster, node));
+        cluster.advanceMillis(10_000);
 
-        assertThat(read(troupe, "n2", "k")).isEqualTo("QuorumNotMet");
+        assertThat(read(cluster, "n2", "k")).isEqualTo("QuorumNotMet");
 
-        troupe.onArrival((_, _) -> true);
-        start(troupe, "n3");
-        troupe.pass(10_000);
-        assertThat(read(troupe, "n2", "k")).isEqualTo("new");
+        cluster.setMessageFilter((_, _) -> true);
+        start(cluster, "n3");
+        cluster.advanceMillis(10_000);
+        assertThat(read(cluster, "n2", "k")).isEqualTo("new");
     }
 
     @Test
-    void theLastOfTwoWaitsForNoAnswerOfTheOneThatIsRemoved() {
-        ScriptedCluster pair = StrongScriptedCluster.founded(2);
-        change(pair, "n1", "k", "v");
+    void survivorOfTwoNodesDoesNotWaitForTheRemovedNode() {
+        ScriptedCluster pair = StrongScriptedCluster.bootstrap(2);
+        putOrDelete(pair, "n1", "k", "v");
         List.of("n1", "n2").forEach(pair::crash);
         start(pair, "n1");
 
-        pair.begin(new RingChange.Remove(ScriptedCluster.id("n2"), true));
-        pair.allMayFetch();
-        pair.pass(20_000);
+        pair.beginRingChange(new RingChange.Remove(ScriptedCluster.id("n2"), true));
+        pair.allowTransfers();
+        pair.advanceMillis(20_000);
 
         assertThat(pair.fetchesLeft()).isZero();
-        pair.advance();
-        pair.advance();
+        pair.advanceRingChange();
+        pair.advanceRingChange();
         assertThat(read(pair, "n1", "k")).isEqualTo("v");
     }
 
     @Test
-    void whatOnlyAnOldDirectoryHoldsIsSalvaged() {
-        change(troupe, "n1", "k", "old");
-        troupe.stop("n1");
-        ScriptedCluster.DirectoryCopy backup = troupe.copy("n1");
-        start(troupe, "n1");
-        change(troupe, "n1", "k", "new");
-        List.of("n1", "n2").forEach(troupe::crash);
-        troupe.putBack("n1", backup);
-        troupe.onArrival((_, message) -> !(message instanceof RegisterRequest.Fetch));
-        troupe.wipe("n2");
-        List.of("n1", "n2").forEach(node -> start(troupe, node));
+    void valueHeldOnlyByARestoredDirectoryIsSalvaged() {
+        putOrDelete(cluster, "n1", "k", "old");
+        cluster.stop("n1");
+        ScriptedCluster.DirectoryCopy backup = cluster.copyDirectory("n1");
+        start(cluster, "n1");
+        putOrDelete(cluster, "n1", "k", "new");
+        List.of("n1", "n2").forEach(cluster::crash);
+        cluster.restoreDirectory("n1", backup);
+        cluster.setMessageFilter((_, message) -> !(message instanceof RegisterRequest.Fetch));
+        cluster.wipe("n2");
+        List.of("n1", "n2").forEach(node -> start(cluster, node));
         loseDisks("n3");
-        troupe.onArrival((_, _) -> true);
-        assertThat(read(troupe, "n1", "k")).isEqualTo("QuorumNotMet");
+        cluster.setMessageFilter((_, _) -> true);
+        assertThat(read(cluster, "n1", "k")).isEqualTo("QuorumNotMet");
 
         acceptLoss();
 
-        assertThat(read(troupe, "n3", "k")).isEqualTo("old");
+        assertThat(read(cluster, "n3", "k")).isEqualTo("old");
     }
 
     @Test
-    void anAcceptedLossCoversNoLaterDamage() {
+    void acceptedLossDoesNotCoverLaterCorruption() {
         for (String value : List.of("first", "second")) {
-            change(troupe, "n1", "k", value);
-            troupe.damage("n2", key("k"));
-            troupe.damage("n3", key("k"));
-            sweep(troupe, NODES);
-            assertThat(read(troupe, "n1", "k")).isEqualTo("QuorumNotMet");
-            assertThat(troupe.node("n2").strongKeys().strongStatus().unrepairedKeys()).isOne();
+            putOrDelete(cluster, "n1", "k", value);
+            cluster.corrupt("n2", key("k"));
+            cluster.corrupt("n3", key("k"));
+            sweep(cluster, NODES);
+            assertThat(read(cluster, "n1", "k")).isEqualTo("QuorumNotMet");
+            assertThat(cluster.node("n2").strongKeys().strongStatus().unrepairedKeys()).isOne();
 
             acceptLoss();
 
-            assertThat(read(troupe, "n2", "k")).isEqualTo(value);
+            assertThat(read(cluster, "n2", "k")).isEqualTo(value);
         }
     }
 
     @Test
-    void aKeyCountsAsWaitingForAsLongAsItsRequestDoes() {
-        List.of("n2", "n3").forEach(troupe::crash);
-        List<StrongOutcome> answers = send(troupe, "n1", "k", write("v", null));
-        troupe.pass(100);
-        assertThat(troupe.node("n1").strongKeys().strongStatus().waitingKeys()).isOne();
+    void keyCountsAsWaitingUntilItsRequestEnds() {
+        List.of("n2", "n3").forEach(cluster::crash);
+        List<StrongOutcome> outcomes = send(cluster, "n1", "k", unconditionalWrite("v", null));
+        cluster.advanceMillis(100);
+        assertThat(cluster.node("n1").strongKeys().strongStatus().waitingKeys()).isOne();
 
-        assertThat(first(troupe, answers)).isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(awaitOutcome(cluster, outcomes)).isInstanceOf(Failure.QuorumNotMet.class);
 
-        assertThat(troupe.node("n1").strongKeys().strongStatus().waitingKeys()).isZero();
+        assertThat(cluster.node("n1").strongKeys().strongStatus().waitingKeys()).isZero();
     }
 
     /** Or each write to a neighbour would raise it above the ballot of the next repair. */
     @Test
-    void aDamagedRegisterStoresItsPromiseAtItsFirstRejection() {
-        String node = primaries(troupe, "k").getLast();
-        change(troupe, node, "k", "v");
-        troupe.damage(node, key("k"));
+    void corruptRegisterStoresItsPromiseAtItsFirstRejection() {
+        String node = primaries(cluster, "k").getLast();
+        putOrDelete(cluster, node, "k", "v");
+        cluster.corrupt(node, key("k"));
 
-        change(troupe, node, "k", "w");
+        putOrDelete(cluster, node, "k", "w");
 
-        assertThat(RegisterCell.of(cells(troupe, node).getFirst().cell()))
+        assertThat(StoredRegister.decode(registerRows(cluster, node).getFirst().row()))
                 .isNotNull()
-                .matches(cell -> cell.register().knowledge() == Register.Knowledge.DAMAGED);
+                .matches(stored ->
+                        stored.register().voteIntegrity() == Register.VoteIntegrity.CORRUPT);
     }
 
     @Test
-    void withFullDisksWritesFailAtOnceWhileDeletesAndAJoinGoOn() {
-        IntStream.range(0, 20).forEach(i -> change(troupe, "n1", "k" + i, "v"));
-        NODES.forEach(node -> troupe.disk(node).fill(false));
-        troupe.pass(100);
-        List<StrongOutcome> rejected = send(troupe, "n1", "new", write("v", null));
-        troupe.pass(100);
+    void fullDisksRejectWritesImmediatelyButAllowDeletesAndAJoin() {
+        IntStream.range(0, 20).forEach(i -> putOrDelete(cluster, "n1", "k" + i, "v"));
+        NODES.forEach(node -> cluster.disk(node).fill(false));
+        cluster.advanceMillis(100);
+        List<StrongOutcome> rejected = send(cluster, "n1", "new", unconditionalWrite("v", null));
+        cluster.advanceMillis(100);
         assertThat(rejected).containsExactly(Failure.StorageFull.FULL);
 
-        troupe.join("n4");
-        start(troupe, "n4");
-        troupe.pass(2_000);
+        cluster.join("n4");
+        start(cluster, "n4");
+        cluster.advanceMillis(2_000);
 
         NODES.forEach(node ->
-                assertThat(troupe.node(node).strongKeys().strongStatus())
+                assertThat(cluster.node(node).strongKeys().strongStatus())
                         .isEqualTo(StrongStatus.NONE));
-        change(troupe, "n1", "k0", null);
+        putOrDelete(cluster, "n1", "k0", null);
     }
 
     @Test
-    void aDamagedOwnCellIsFoundAndCountsAsALostDisk() {
-        change(troupe, "n1", "k", "v");
-        troupe.shard("n2").drain();
-        troupe.pass(20);
-        PartitionId partition = troupe.membership().ring().partitioner().of(key("k"));
-        assertThat(troupe.disk("n2").corrupt(ShardTable.CELLS, CellRows.ownKey(partition)))
+    void corruptPartitionRowIsDetectedAndTreatedAsALostDisk() {
+        putOrDelete(cluster, "n1", "k", "v");
+        cluster.shard("n2").requestFlush();
+        cluster.advanceMillis(20);
+        PartitionId partition = cluster.membership().ring().partitioner().of(key("k"));
+        assertThat(
+                        cluster.disk("n2")
+                                .corrupt(
+                                        ShardTable.REGISTERS,
+                                        RegisterRowReader.partitionRowKey(partition)))
                 .isTrue();
 
-        sweep(troupe, List.of("n2"));
+        sweep(cluster, List.of("n2"));
 
-        assertThat(troupe.membership().epoch()).isEqualTo(new Epoch(2));
-        troupe.crash("n1");
-        assertThat(read(troupe, "n2", "k")).isEqualTo("v");
+        assertThat(cluster.membership().epoch()).isEqualTo(new Epoch(2));
+        cluster.crash("n1");
+        assertThat(read(cluster, "n2", "k")).isEqualTo("v");
     }
 
     @Test
-    void noKeyCountsAsUnrepairedByASweepOfAnEarlierEpoch() {
-        change(troupe, "n1", "k", "v");
-        troupe.damage("n2", key("k"));
-        troupe.crash("n3");
-        sweep(troupe, List.of("n2"));
-        assertThat(troupe.node("n2").strongKeys().strongStatus().unrepairedKeys()).isOne();
+    void ringChangeResetsTheCountOfUnrepairedKeys() {
+        putOrDelete(cluster, "n1", "k", "v");
+        cluster.corrupt("n2", key("k"));
+        cluster.crash("n3");
+        sweep(cluster, List.of("n2"));
+        assertThat(cluster.node("n2").strongKeys().strongStatus().unrepairedKeys()).isOne();
 
-        troupe.join("n4");
+        cluster.join("n4");
 
-        assertThat(troupe.node("n2").strongKeys().strongStatus().unrepairedKeys()).isZero();
+        assertThat(cluster.node("n2").strongKeys().strongStatus().unrepairedKeys()).isZero();
     }
 }

@@ -14,7 +14,7 @@ import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.CellScan;
+import coterie.storage.RegisterRowScan;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
@@ -36,24 +36,24 @@ final class StrongScriptedCluster {
     }
 
     /** Has the cluster agree on each disk that the node has. */
-    static void register(ScriptedCluster troupe, String node) {
-        troupe.node(node)
-                .findDisk(
-                        disk -> troupe.agree(new Command.SetDisk(ScriptedCluster.id(node), disk)));
+    static void registerDisk(ScriptedCluster cluster, String node) {
+        cluster.node(node)
+                .loadDiskId(disk ->
+                        cluster.applyMetadata(new Command.SetDisk(ScriptedCluster.id(node), disk)));
     }
 
     /** A cluster of so many nodes. */
-    static ScriptedCluster founded(int nodes) {
-        ScriptedCluster troupe = new ScriptedCluster(nodes, 4);
-        NODES.subList(0, nodes).forEach(node -> register(troupe, node));
-        troupe.pass(20);
-        return troupe;
+    static ScriptedCluster bootstrap(int nodes) {
+        ScriptedCluster cluster = new ScriptedCluster(nodes, 4);
+        NODES.subList(0, nodes).forEach(node -> registerDisk(cluster, node));
+        cluster.advanceMillis(20);
+        return cluster;
     }
 
     /** What the client heard, once it has heard it. */
-    static <T> T first(ScriptedCluster troupe, List<T> outcomes) {
+    static <T> T awaitOutcome(ScriptedCluster cluster, List<T> outcomes) {
         for (int tries = 0; outcomes.isEmpty() && tries < 600; tries++) {
-            troupe.pass(10);
+            cluster.advanceMillis(10);
         }
         assertThat(outcomes).hasSize(1);
         return outcomes.getFirst();
@@ -64,13 +64,14 @@ final class StrongScriptedCluster {
      *
      * @param value null to delete it
      */
-    static void change(ScriptedCluster troupe, String node, String key, @Nullable String value) {
-        assertThat(ask(troupe, node, key, write(value, null)))
+    static void putOrDelete(
+            ScriptedCluster cluster, String node, String key, @Nullable String value) {
+        assertThat(sendAndWait(cluster, node, key, unconditionalWrite(value, null)))
                 .isInstanceOf(StrongOutcome.Changed.class);
     }
 
     /** A write without a condition; a delete where there is no value. */
-    static Change write(@Nullable String value, @Nullable String requestId) {
+    static Change unconditionalWrite(@Nullable String value, @Nullable String requestId) {
         Value content =
                 value == null
                         ? Tombstone.TOMBSTONE
@@ -80,84 +81,85 @@ final class StrongScriptedCluster {
 
     /** Sends a request, whose outcome will be in the list. */
     static List<StrongOutcome> send(
-            ScriptedCluster troupe, String node, String key, StrongRequest.Action action) {
+            ScriptedCluster cluster, String node, String key, StrongRequest.Action action) {
         List<StrongOutcome> outcomes = new ArrayList<>();
-        troupe.node(node)
+        cluster.node(node)
                 .strongKeys()
-                .strong(new StrongRequest(key(key), action, null, TIMEOUT_NANOS), outcomes::add);
+                .execute(new StrongRequest(key(key), action, null, TIMEOUT_NANOS), outcomes::add);
         return outcomes;
     }
 
-    static StrongOutcome ask(
-            ScriptedCluster troupe, String node, String key, StrongRequest.Action action) {
-        return first(troupe, send(troupe, node, key, action));
+    static StrongOutcome sendAndWait(
+            ScriptedCluster cluster, String node, String key, StrongRequest.Action action) {
+        return awaitOutcome(cluster, send(cluster, node, key, action));
     }
 
     /** The key's value, or the name of the outcome. */
-    static String read(ScriptedCluster troupe, String node, String key) {
-        StrongOutcome outcome = ask(troupe, node, key, StrongRequest.Read.READ);
+    static String read(ScriptedCluster cluster, String node, String key) {
+        StrongOutcome outcome = sendAndWait(cluster, node, key, StrongRequest.Read.READ);
         return outcome instanceof StrongOutcome.Found found
                 ? new String(found.content().bytes(), UTF_8)
                 : outcome.getClass().getSimpleName();
     }
 
     /** The key's primaries, its usual proposer first. */
-    static List<String> primaries(ScriptedCluster troupe, String key) {
-        return ScriptedCluster.primaries(troupe.membership().ring(), key(key), 3).stream()
+    static List<String> primaries(ScriptedCluster cluster, String key) {
+        return ScriptedCluster.primaries(cluster.membership().ring(), key(key), 3).stream()
                 .map(NodeId::value)
                 .toList();
     }
 
     /** Starts a node that takes part in strong keys. */
-    static void start(ScriptedCluster troupe, String node) {
-        troupe.start(node);
-        register(troupe, node);
-        troupe.pass(100);
+    static void start(ScriptedCluster cluster, String node) {
+        cluster.start(node);
+        registerDisk(cluster, node);
+        cluster.advanceMillis(100);
     }
 
     /** The cells under keys that the node's storage holds. */
-    static List<CellScan.Entry> cells(ScriptedCluster troupe, String node) {
-        List<CellScan.Entry> all = new ArrayList<>();
-        for (PartitionId partition : troupe.membership().ring().partitioner().all()) {
-            troupe.engine(node)
+    static List<RegisterRowScan.Entry> registerRows(ScriptedCluster cluster, String node) {
+        List<RegisterRowScan.Entry> rows = new ArrayList<>();
+        for (PartitionId partition : cluster.membership().ring().partitioner().all()) {
+            cluster.engine(node)
                     .scan(
-                            new CellScan(partition, null, 10_000, 1L << 30),
-                            page -> all.addAll(Objects.requireNonNull(page).entries()));
-            troupe.pass(10);
+                            new RegisterRowScan(partition, null, 10_000, 1L << 30),
+                            page -> rows.addAll(Objects.requireNonNull(page).entries()));
+            cluster.advanceMillis(10);
         }
-        return all;
+        return rows;
     }
 
     /** Has each of the nodes make a round of anti-entropy. */
-    static void sweep(ScriptedCluster troupe, List<String> nodes) {
+    static void sweep(ScriptedCluster cluster, List<String> nodes) {
         for (String node : nodes) {
-            troupe.node(node).repair().startRound(_ -> {});
-            troupe.pass(2_000);
+            cluster.node(node).repair().startRound(_ -> {});
+            cluster.advanceMillis(2_000);
         }
     }
 
     /** One page of the keys with a prefix. */
-    static ListOutcome page(
-            ScriptedCluster troupe,
+    static ListOutcome listPage(
+            ScriptedCluster cluster,
             String node,
             String prefix,
             int limit,
             byte @Nullable [] after) {
         List<ListOutcome> outcomes = new ArrayList<>();
-        troupe.node(node)
+        cluster.node(node)
                 .strongKeys()
                 .listStrong(
                         new ListRequest("b", prefix.getBytes(UTF_8), after, limit, TIMEOUT_NANOS),
                         outcomes::add);
-        return first(troupe, outcomes);
+        return awaitOutcome(cluster, outcomes);
     }
 
     /** All keys, page by page. */
-    static List<String> listed(ScriptedCluster troupe, String node, String prefix, int limit) {
+    static List<String> listAllKeys(
+            ScriptedCluster cluster, String node, String prefix, int limit) {
         List<String> keys = new ArrayList<>();
         byte[] after = null;
         do {
-            ListOutcome outcome = page(troupe, node, prefix, limit, after);
+            ListOutcome outcome = listPage(cluster, node, prefix, limit, after);
             assertThat(outcome).isInstanceOf(ListOutcome.Listed.class);
             ListOutcome.Listed page = (ListOutcome.Listed) outcome;
             page.keys().forEach(key -> keys.add(new String(key, UTF_8)));

@@ -14,7 +14,7 @@ class SweepScopeTest {
     private final SweepScope scope = new SweepScope(64);
 
     @Test
-    void repeatedChangesOfFewKeysStayFewInUnsignedOrder() {
+    void hashesAreDeduplicatedAndSortedInUnsignedOrder() {
         for (int i = 0; i < 1_000; i++) {
             scope.add(i % 3 - 1);
         }
@@ -23,7 +23,7 @@ class SweepScopeTest {
     }
 
     @Test
-    void tooManyKeysBecomeTheWholePartition() {
+    void scopeBecomesEntirePartitionWhenTooManyKeysChange() {
         LongStream.range(0, 64).forEach(scope::add);
         assertThat(scope.hashes()).hasSize(64);
 
@@ -32,7 +32,7 @@ class SweepScopeTest {
     }
 
     @Test
-    void aCollectionIsSweptWholeOnlyIfManyOfItsKeysChanged() {
+    void entireCollectionIsSweptOnlyIfManyOfItsKeysChanged() {
         List<Key> keys =
                 Stream.of("c/1", "c/2", "c/3")
                         .map(name -> Key.of("b@", name.getBytes(UTF_8)))

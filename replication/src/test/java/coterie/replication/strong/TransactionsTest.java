@@ -1,12 +1,12 @@
 package coterie.replication.strong;
 
 import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
-import static coterie.replication.strong.StrongScriptedCluster.ask;
-import static coterie.replication.strong.StrongScriptedCluster.change;
-import static coterie.replication.strong.StrongScriptedCluster.first;
+import static coterie.replication.strong.StrongScriptedCluster.awaitOutcome;
 import static coterie.replication.strong.StrongScriptedCluster.key;
+import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static coterie.replication.strong.StrongScriptedCluster.read;
-import static coterie.replication.strong.StrongScriptedCluster.write;
+import static coterie.replication.strong.StrongScriptedCluster.sendAndWait;
+import static coterie.replication.strong.StrongScriptedCluster.unconditionalWrite;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,7 +19,7 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.NoRoom;
+import coterie.replication.shard.RecordMemoryPressure;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.register.FencingToken;
 import coterie.replication.strong.register.Intent;
@@ -30,7 +30,7 @@ import coterie.replication.strong.transaction.Transactions;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
-import coterie.storage.CellScan;
+import coterie.storage.RegisterRowScan;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
@@ -48,9 +48,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Transactions on whole nodes, one schedule each. */
 class TransactionsTest {
 
-    private static final List<String> ALL = List.of("n1", "n2", "n3");
+    private static final List<String> ALL_NODES = List.of("n1", "n2", "n3");
 
-    private final ScriptedCluster troupe = StrongScriptedCluster.founded(3);
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3);
 
     private static Part put(String key, String value) {
         return new Part(
@@ -60,49 +60,52 @@ class TransactionsTest {
     }
 
     private List<TransactionOutcome> begin(
-            String node, String id, @Nullable FencingToken fence, Part... parts) {
+            String node, String id, @Nullable FencingToken fencingToken, Part... parts) {
         List<TransactionOutcome> outcomes = new ArrayList<>();
-        troupe.node(node)
+        cluster.node(node)
                 .strongKeys()
                 .transact(
-                        new TransactionRequest(id, List.of(parts), fence, TIMEOUT_NANOS),
+                        new TransactionRequest(id, List.of(parts), fencingToken, TIMEOUT_NANOS),
                         outcomes::add);
         return outcomes;
     }
 
     private TransactionOutcome transact(String node, String id, Part... parts) {
-        return first(troupe, begin(node, id, null, parts));
+        return awaitOutcome(cluster, begin(node, id, null, parts));
     }
 
     private StrongOutcome request(String node, StrongRequest request) {
         List<StrongOutcome> outcomes = new ArrayList<>();
-        troupe.node(node).strongKeys().strong(request, outcomes::add);
-        return first(troupe, outcomes);
+        cluster.node(node).strongKeys().execute(request, outcomes::add);
+        return awaitOutcome(cluster, outcomes);
     }
 
     private SnapshotOutcome snapshot(String... keys) {
         List<SnapshotOutcome> outcomes = new ArrayList<>();
-        troupe.node("n1")
+        cluster.node("n1")
                 .strongKeys()
                 .snapshot(
                         Stream.of(keys).map(StrongScriptedCluster::key).toList(),
                         TIMEOUT_NANOS,
                         outcomes::add);
-        return first(troupe, outcomes);
+        return awaitOutcome(cluster, outcomes);
     }
 
-    private Stream<RegisterState> states(String node) {
-        return StrongScriptedCluster.cells(troupe, node).stream()
+    private Stream<RegisterState> registerStates(String node) {
+        return StrongScriptedCluster.registerRows(cluster, node).stream()
                 .map(entry ->
-                        Objects.requireNonNull(RegisterCell.of(entry.cell())).register().state());
+                        Objects.requireNonNull(StoredRegister.decode(entry.row()))
+                                .register()
+                                .state());
     }
 
     /** A name whose key n1 does not propose, so that all that n1 asks of it is a message. */
-    private String elsewhere(String prefix, Function<String, Key> keyOf) {
+    private String nameNotProposedByN1(String prefix, Function<String, Key> keyOf) {
         return IntStream.range(0, 100)
                 .mapToObj(i -> prefix + i)
                 .filter(name ->
-                        !ScriptedCluster.list(troupe.membership().ring(), keyOf.apply(name))
+                        !ScriptedCluster.possibleReplicas(
+                                        cluster.membership().ring(), keyOf.apply(name))
                                 .getFirst()
                                 .equals(ScriptedCluster.id("n1")))
                 .findFirst()
@@ -110,10 +113,11 @@ class TransactionsTest {
     }
 
     /** Lets n1 die once it holds the keys, before or after its commit, and returns the id. */
-    private String dieHolding(boolean hasCommitted, @Nullable FencingToken fence, Part... parts) {
-        troupe.onArrival((_, message) ->
+    private String crashCoordinatorHoldingKeys(
+            boolean hasCommitted, @Nullable FencingToken fencingToken, Part... parts) {
+        cluster.setMessageFilter((_, message) ->
                 !(message instanceof RegisterRequest.Propose propose
-                        && (propose.action() instanceof StrongRequest.Resolve
+                        && (propose.action() instanceof StrongRequest.ResolveIntent
                                 || (!hasCommitted
                                         && propose.action()
                                                 instanceof
@@ -122,21 +126,23 @@ class TransactionsTest {
                                                         _,
                                                         _,
                                                         _)))));
-        String id = elsewhere("t", Transactions::recordOf);
-        List<TransactionOutcome> heard = begin("n1", id, fence, parts);
-        troupe.pass(100);
-        troupe.crash("n1");
-        troupe.onArrival((_, _) -> true);
-        assertThat(heard).hasSize(hasCommitted ? 1 : 0);
-        assertThat(states("n2").filter(state -> state.intent() != null)).hasSize(parts.length);
+        String id = nameNotProposedByN1("t", Transactions::recordKeyOf);
+        List<TransactionOutcome> outcomes = begin("n1", id, fencingToken, parts);
+        cluster.advanceMillis(100);
+        cluster.crash("n1");
+        cluster.setMessageFilter((_, _) -> true);
+        assertThat(outcomes).hasSize(hasCommitted ? 1 : 0);
+        assertThat(registerStates("n2").filter(state -> state.intent() != null))
+                .hasSize(parts.length);
         return id;
     }
 
     @Test
-    void writtenKeysGetOneVersionAndACheckedOneKeepsItsOwn() {
-        change(troupe, "n1", "checked", "old");
+    void writtenKeysShareOneVersionAndCheckedKeyKeepsItsVersion() {
+        putOrDelete(cluster, "n1", "checked", "old");
         StrongOutcome.Found checked =
-                (StrongOutcome.Found) ask(troupe, "n1", "checked", StrongRequest.Read.READ);
+                (StrongOutcome.Found)
+                        sendAndWait(cluster, "n1", "checked", StrongRequest.Read.READ);
 
         TransactionOutcome outcome =
                 transact(
@@ -153,80 +159,87 @@ class TransactionsTest {
                                 .values())
                 .extracting(StrongOutcome.Found::version)
                 .containsExactly(version, version, checked.version());
-        assertThat(read(troupe, "n3", "checked")).isEqualTo("old");
+        assertThat(read(cluster, "n3", "checked")).isEqualTo("old");
     }
 
     @Test
-    void aRejectionStaysAndAnotherRequestCannotHaveItsId() {
-        change(troupe, "n1", "taken", "old");
-        Part free = new Part(key("taken"), Condition.Absent.ABSENT, null);
-        TransactionOutcome rejected = transact("n1", "t", put("a", "1"), free);
-        change(troupe, "n1", "taken", null);
+    void rejectionIsPermanentAndItsIdCannotBeReused() {
+        putOrDelete(cluster, "n1", "taken", "old");
+        Part checkAbsent = new Part(key("taken"), Condition.Absent.ABSENT, null);
+        TransactionOutcome rejected = transact("n1", "t", put("a", "1"), checkAbsent);
+        putOrDelete(cluster, "n1", "taken", null);
 
-        assertThat(transact("n2", "t", free, put("a", "1")))
-                .isInstanceOf(TransactionOutcome.Refused.class)
+        assertThat(transact("n2", "t", checkAbsent, put("a", "1")))
+                .isInstanceOf(TransactionOutcome.Rejected.class)
                 .isEqualTo(rejected);
-        assertThat(transact("n3", "t", put("a", "2"), free))
+        assertThat(transact("n3", "t", put("a", "2"), checkAbsent))
                 .isEqualTo(StrongOutcome.IdInUse.ID_IN_USE);
-        assertThat(read(troupe, "n3", "a")).isEqualTo("Absent");
+        assertThat(read(cluster, "n3", "a")).isEqualTo("Absent");
     }
 
     @Test
-    void onlyTheRecordNeedsPromisesWhereTheKeysWereJustWritten() {
-        change(troupe, "n1", "a", "0");
-        change(troupe, "n1", "b", "0");
-        long prepares = troupe.count(Event.STRONG_PREPARE);
+    void onlyTransactionRecordNeedsPaxosPhase1WhenKeysWereJustWritten() {
+        putOrDelete(cluster, "n1", "a", "0");
+        putOrDelete(cluster, "n1", "b", "0");
+        long prepares = cluster.count(Event.STRONG_PREPARE);
 
         assertThat(transact("n1", "t", put("a", "1"), put("b", "1")))
                 .isInstanceOf(TransactionOutcome.Committed.class);
-        troupe.pass(100);
+        cluster.advanceMillis(100);
 
-        assertThat(troupe.count(Event.STRONG_PREPARE)).isEqualTo(prepares + 1);
+        assertThat(cluster.count(Event.STRONG_PREPARE)).isEqualTo(prepares + 1);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void readsAndListingsGoByTheRecordUntilItsProposerHasCleanedUp(boolean hasCommitted) {
-        String created = elsewhere("new", StrongScriptedCluster::key);
-        String deleted = elsewhere("old", StrongScriptedCluster::key);
-        change(troupe, "n1", deleted, "0");
+    void readsAndListingsFollowTheDecisionBeforeAndAfterCleanup(boolean hasCommitted) {
+        String created = nameNotProposedByN1("new", StrongScriptedCluster::key);
+        String deleted = nameNotProposedByN1("old", StrongScriptedCluster::key);
+        putOrDelete(cluster, "n1", deleted, "0");
         var _ =
-                dieHolding(
+                crashCoordinatorHoldingKeys(
                         hasCommitted,
                         null,
                         put(created, "1"),
                         new Part(key(deleted), Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
 
-        for (int turn = 0; turn < 2; turn++) {
-            assertThat(read(troupe, "n2", created)).isEqualTo(hasCommitted ? "1" : "Absent");
-            assertThat(StrongScriptedCluster.listed(troupe, "n3", "", 10))
+        for (int iteration = 0; iteration < 2; iteration++) {
+            assertThat(read(cluster, "n2", created)).isEqualTo(hasCommitted ? "1" : "Absent");
+            assertThat(StrongScriptedCluster.listAllKeys(cluster, "n3", "", 10))
                     .containsExactly(hasCommitted ? created : deleted);
-            troupe.pass(TransactionCleanup.LEFT_MILLIS);
-            assertThat(states("n2")).allMatch(state -> state.intent() == null);
+            cluster.advanceMillis(TransactionCleanup.ABANDONED_AFTER_MILLIS);
+            assertThat(registerStates("n2")).allMatch(state -> state.intent() == null);
         }
     }
 
     @Test
-    void aWriteWaitsASecondForADeadCoordinatorAndTheIdCanBeSentAgain() {
-        String id = dieHolding(false, null, put("a", "1"), put("b", "1"));
+    void writeAbortsDeadTransactionAfterASecondAndItCanBeRetried() {
+        String id = crashCoordinatorHoldingKeys(false, null, put("a", "1"), put("b", "1"));
 
-        assertThat(request("n2", new StrongRequest(key("a"), write("2", null), null, 300_000_000)))
+        assertThat(
+                        request(
+                                "n2",
+                                new StrongRequest(
+                                        key("a"),
+                                        unconditionalWrite("2", null),
+                                        null,
+                                        300_000_000)))
                 .isEqualTo(new Failure.Contended(key("a")));
-        List<StrongOutcome> patient =
-                StrongScriptedCluster.send(troupe, "n2", "a", write("3", "once"));
-        troupe.pass(1_100);
+        List<StrongOutcome> longTimeoutWrite =
+                StrongScriptedCluster.send(cluster, "n2", "a", unconditionalWrite("3", "once"));
+        cluster.advanceMillis(1_100);
 
-        assertThat(patient).singleElement().isInstanceOf(StrongOutcome.Changed.class);
-        assertThat(read(troupe, "n3", "b")).isEqualTo("Absent");
+        assertThat(longTimeoutWrite).singleElement().isInstanceOf(StrongOutcome.Changed.class);
+        assertThat(read(cluster, "n3", "b")).isEqualTo("Absent");
         assertThat(transact("n3", id, put("a", "1"), put("b", "1")))
                 .isInstanceOf(TransactionOutcome.Committed.class);
-        assertThat(read(troupe, "n3", "a")).isEqualTo("1");
+        assertThat(read(cluster, "n3", "a")).isEqualTo("1");
     }
 
     @Test
-    void noLowerTokenCommitsBehindAReadWithAHigherOne() {
+    void transactionCannotCommitAfterAReadWithAHigherFencingToken() {
         FencingToken newer = new FencingToken("lock", 2);
-        String id = dieHolding(false, new FencingToken("lock", 1), put("a", "1"));
+        String id = crashCoordinatorHoldingKeys(false, new FencingToken("lock", 1), put("a", "1"));
 
         assertThat(
                         request(
@@ -235,41 +248,44 @@ class TransactionsTest {
                                         key("a"), StrongRequest.Read.READ, newer, TIMEOUT_NANOS)))
                 .isEqualTo(StrongOutcome.Absent.ABSENT);
 
-        assertThat(troupe.count(Event.TRANSACTION_ABORTED)).isOne();
-        assertThat(first(troupe, begin("n3", id, new FencingToken("lock", 1), put("a", "1"))))
+        assertThat(cluster.count(Event.TRANSACTION_ABORTED)).isOne();
+        assertThat(
+                        awaitOutcome(
+                                cluster,
+                                begin("n3", id, new FencingToken("lock", 1), put("a", "1"))))
                 .isEqualTo(
-                        new TransactionOutcome.Refused(key("a"), new StrongOutcome.Fenced(newer)));
+                        new TransactionOutcome.Rejected(key("a"), new StrongOutcome.Fenced(newer)));
     }
 
     @Test
-    void sweepsCleanUpAfterAllHaveDiedAndTheRecordGoesTenMinutesLater() {
-        String key = elsewhere("k", StrongScriptedCluster::key);
-        String id = dieHolding(true, null, put(key, "1"));
-        List.of("n2", "n3").forEach(troupe::crash);
-        troupe.pass(2 * RegisterCell.RECEIPT_MILLIS);
-        ALL.forEach(node -> StrongScriptedCluster.start(troupe, node));
-        troupe.pass(20_000);
-        assertThat(states("n2")).allMatch(state -> state.intent() == null);
-        assertThat(read(troupe, "n1", key)).isEqualTo("1");
+    void sweepCleansUpAfterClusterCrashAndPurgesRecordTenMinutesLater() {
+        String key = nameNotProposedByN1("k", StrongScriptedCluster::key);
+        String id = crashCoordinatorHoldingKeys(true, null, put(key, "1"));
+        List.of("n2", "n3").forEach(cluster::crash);
+        cluster.advanceMillis(2 * StoredRegister.RESULT_RETENTION_MILLIS);
+        ALL_NODES.forEach(node -> StrongScriptedCluster.start(cluster, node));
+        cluster.advanceMillis(20_000);
+        assertThat(registerStates("n2")).allMatch(state -> state.intent() == null);
+        assertThat(read(cluster, "n1", key)).isEqualTo("1");
 
-        change(troupe, "n1", key, "2");
-        troupe.pass(RegisterCell.RECEIPT_MILLIS - 60_000);
-        StrongScriptedCluster.sweep(troupe, ALL);
+        putOrDelete(cluster, "n1", key, "2");
+        cluster.advanceMillis(StoredRegister.RESULT_RETENTION_MILLIS - 60_000);
+        StrongScriptedCluster.sweep(cluster, ALL_NODES);
         assertThat(transact("n2", id, put(key, "1")))
                 .isInstanceOf(TransactionOutcome.Committed.class);
-        assertThat(read(troupe, "n1", key)).isEqualTo("2");
+        assertThat(read(cluster, "n1", key)).isEqualTo("2");
 
-        troupe.pass(RegisterCell.RECEIPT_MILLIS + 60_000);
-        StrongScriptedCluster.sweep(troupe, ALL);
-        for (String node : ALL) {
-            assertThat(StrongScriptedCluster.cells(troupe, node))
-                    .extracting(CellScan.Entry::key)
+        cluster.advanceMillis(StoredRegister.RESULT_RETENTION_MILLIS + 60_000);
+        StrongScriptedCluster.sweep(cluster, ALL_NODES);
+        for (String node : ALL_NODES) {
+            assertThat(StrongScriptedCluster.registerRows(cluster, node))
+                    .extracting(RegisterRowScan.Entry::key)
                     .containsExactly(key(key));
         }
     }
 
     @Test
-    void allKeysOfTheLargestTransactionChange() {
+    void transactionWithMaximumKeyCountWritesAllKeys() {
         Part[] parts =
                 IntStream.range(0, TransactionRequest.MAX_KEYS)
                         .mapToObj(i -> put("k" + i, "v"))
@@ -277,13 +293,13 @@ class TransactionsTest {
 
         assertThat(transact("n1", "t", parts)).isInstanceOf(TransactionOutcome.Committed.class);
 
-        assertThat(StrongScriptedCluster.listed(troupe, "n2", "", 200)).hasSize(parts.length);
+        assertThat(StrongScriptedCluster.listAllKeys(cluster, "n2", "", 200)).hasSize(parts.length);
     }
 
     @Test
-    void theLargestValueCanBeReplacedButFiveOfThemMakeNoSnapshot() {
+    void maximumSizeValueCanBeReplacedButFiveExceedTheSnapshotLimit() {
         String largest = "x".repeat(StrongRequest.MAX_VALUE_BYTES);
-        List.of("a", "b", "c", "d", "e").forEach(key -> change(troupe, "n1", key, largest));
+        List.of("a", "b", "c", "d", "e").forEach(key -> putOrDelete(cluster, "n1", key, largest));
 
         assertThat(transact("n1", "t", put("a", largest)))
                 .isInstanceOf(TransactionOutcome.Committed.class);
@@ -293,78 +309,83 @@ class TransactionsTest {
 
     @Test
     void withoutAMajorityTheOutcomeIsUnknown() {
-        List.of("n2", "n3").forEach(troupe::crash);
+        List.of("n2", "n3").forEach(cluster::crash);
 
         assertThat(transact("n1", "t", put("a", "1")))
                 .isInstanceOfSatisfying(
                         Failure.QuorumNotMet.class,
-                        missed -> assertThat(missed.outcome()).isEqualTo(Failure.Outcome.UNKNOWN));
+                        failure ->
+                                assertThat(failure.outcome()).isEqualTo(Failure.Outcome.UNKNOWN));
     }
 
     @Test
-    void aRepeatedWriteWithAHigherTokenRecordsItAtAHeldKey() {
+    void retriedWriteRecordsItsHigherFencingTokenOnAHeldKey() {
         StrongOutcome first =
                 request(
                         "n2",
                         new StrongRequest(
                                 key("a"),
-                                write("0", "once"),
+                                unconditionalWrite("0", "once"),
                                 new FencingToken("lock", 1),
                                 TIMEOUT_NANOS));
-        String id = dieHolding(false, new FencingToken("lock", 1), put("a", "1"));
+        String id = crashCoordinatorHoldingKeys(false, new FencingToken("lock", 1), put("a", "1"));
 
         assertThat(
                         request(
                                 "n2",
                                 new StrongRequest(
                                         key("a"),
-                                        write("0", "once"),
+                                        unconditionalWrite("0", "once"),
                                         new FencingToken("lock", 2),
                                         TIMEOUT_NANOS)))
                 .isEqualTo(first);
 
-        assertThat(first(troupe, begin("n3", id, new FencingToken("lock", 1), put("a", "1"))))
-                .isInstanceOf(TransactionOutcome.Refused.class);
+        assertThat(
+                        awaitOutcome(
+                                cluster,
+                                begin("n3", id, new FencingToken("lock", 1), put("a", "1"))))
+                .isInstanceOf(TransactionOutcome.Rejected.class);
     }
 
     @Test
-    void aCopyOfAnIntentThatComesAfterTheCleanUpUndoesNothing() {
-        TransactionOutcome.Committed done =
+    void duplicateIntentAfterCleanupDoesNotUndoALaterWrite() {
+        TransactionOutcome.Committed committed =
                 (TransactionOutcome.Committed) transact("n1", "t", put("a", "1"));
-        change(troupe, "n1", "a", "2");
-        Intent copy = new Intent("t", done.version(), put("a", "1").next());
+        putOrDelete(cluster, "n1", "a", "2");
+        Intent duplicate = new Intent("t", committed.version(), put("a", "1").newValue());
 
-        troupe.node("n1")
-                .step(
+        cluster.node("n1")
+                .executeTransactionStep(
                         new StrongRequest(
                                 key("a"),
-                                new StrongRequest.Intend(copy, Condition.Always.ALWAYS),
+                                new StrongRequest.PlaceIntent(duplicate, Condition.Always.ALWAYS),
                                 null,
                                 TIMEOUT_NANOS),
                         _ -> {});
-        troupe.pass(100);
+        cluster.advanceMillis(100);
 
-        assertThat(read(troupe, "n2", "a")).isEqualTo("2");
+        assertThat(read(cluster, "n2", "a")).isEqualTo("2");
     }
 
     @Test
-    void snapshotsThatHoldTooMuchTogetherAreShed() {
+    void concurrentSnapshotsBeyondTheMemoryLimitAreRejected() {
         List<String> names = List.of("a", "b", "c", "d");
-        names.forEach(key -> change(troupe, "n1", key, "x".repeat(2 << 20)));
-        troupe.onArrival((_, message) ->
-                !(message instanceof RegisterRequest.Ask ask && ask.key().equals(key("d"))));
+        names.forEach(key -> putOrDelete(cluster, "n1", key, "x".repeat(2 << 20)));
+        cluster.setMessageFilter((_, message) ->
+                !(message instanceof RegisterRequest.AcceptorCall acceptorCall
+                        && acceptorCall.key().equals(key("d"))));
         List<Class<?>> outcomes = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
-            troupe.node("n1")
+            cluster.node("n1")
                     .strongKeys()
                     .snapshot(
                             names.stream().map(StrongScriptedCluster::key).toList(),
                             TIMEOUT_NANOS,
                             outcome -> outcomes.add(outcome.getClass()));
         }
-        troupe.pass(100);
-        troupe.onArrival((_, _) -> true);
-        troupe.pass(5_000);
+        cluster.advanceMillis(100);
+        cluster.setMessageFilter((_, _) -> true);
+        cluster.advanceMillis(5_000);
 
         assertThat(outcomes)
                 .hasSize(6)
@@ -374,51 +395,51 @@ class TransactionsTest {
 
     @Test
     void aKeyThatWasHeldWhenTheDisksFilledCanBeDeleted() {
-        change(troupe, "n1", "a", "0");
-        var _ = dieHolding(false, null, put("a", "1"));
-        ALL.forEach(node -> troupe.disk(node).fill(false));
-        troupe.pass(100);
+        putOrDelete(cluster, "n1", "a", "0");
+        var _ = crashCoordinatorHoldingKeys(false, null, put("a", "1"));
+        ALL_NODES.forEach(node -> cluster.disk(node).fill(false));
+        cluster.advanceMillis(100);
 
         assertThat(transact("n2", "other", put("b", "1"))).isEqualTo(Failure.StorageFull.FULL);
-        change(troupe, "n2", "a", null);
+        putOrDelete(cluster, "n2", "a", null);
     }
 
     /** Sends requests for one key, and returns by how many places one was served out of order. */
-    private int disorderOfRequestsForAHotKey() {
-        List<Integer> served = new ArrayList<>();
+    private int maxReorderingOnAHotKey() {
+        List<Integer> completionOrder = new ArrayList<>();
         List<Object> outcomes = new ArrayList<>();
         int requests = 60;
         for (int i = 0; i < requests; i++) {
             int number = i;
-            Consumer<Object> note =
+            Consumer<Object> recordOutcome =
                     outcome -> {
-                        served.add(number);
+                        completionOrder.add(number);
                         outcomes.add(outcome);
                     };
-            StrongKeys node = troupe.node(ALL.get(i % 3)).strongKeys();
+            StrongKeys node = cluster.node(ALL_NODES.get(i % 3)).strongKeys();
             if (i % 10 == 9) {
-                node.strong(
+                node.execute(
                         new StrongRequest(
                                 key("hot"),
-                                StrongScriptedCluster.write("" + i, null),
+                                StrongScriptedCluster.unconditionalWrite("" + i, null),
                                 null,
                                 TIMEOUT_NANOS),
-                        note::accept);
+                        recordOutcome::accept);
             } else {
                 node.transact(
                         new TransactionRequest(
                                 "t" + i, List.of(put("hot", "" + i)), null, TIMEOUT_NANOS),
-                        note::accept);
+                        recordOutcome::accept);
             }
-            troupe.pass(4);
+            cluster.advanceMillis(4);
         }
-        troupe.pass(5_000);
+        cluster.advanceMillis(5_000);
 
         assertThat(outcomes).hasSize(requests);
         return outcomes.stream().anyMatch(Failure.class::isInstance)
                 ? requests
                 : IntStream.range(0, requests)
-                        .map(place -> Math.abs(served.get(place) - place))
+                        .map(index -> Math.abs(completionOrder.get(index) - index))
                         .max()
                         .orElseThrow();
     }
@@ -426,25 +447,25 @@ class TransactionsTest {
     @Test
     void requestsForAHotKeyAreServedInTheirOrderOfArrival() {
         // A request reaches the proposer a few milliseconds earlier or later, by its kind and node.
-        assertThat(disorderOfRequestsForAHotKey()).isLessThanOrEqualTo(6);
+        assertThat(maxReorderingOnAHotKey()).isLessThanOrEqualTo(6);
     }
 
     @Test
-    void transactionsThatBypassTheQueueAreDetected() {
-        troupe.onArrival((to, message) -> {
+    void hotKeyRequestsAreReorderedWhenTheQueueIsBypassed() {
+        cluster.setMessageFilter((to, message) -> {
             if (message instanceof RegisterRequest.Propose sent
-                    && sent.action() instanceof StrongRequest.Intend intend) {
-                var bypass = new StrongRequest.Intend(intend.intent(), intend.condition());
-                troupe.node(to.value())
+                    && sent.action() instanceof StrongRequest.PlaceIntent intend) {
+                var bypass = new StrongRequest.PlaceIntent(intend.intent(), intend.condition());
+                cluster.node(to.value())
                         .peerListener()
-                        .received(
-                                troupe.senderOf(message),
+                        .onMessage(
+                                cluster.senderOf(message),
                                 new RegisterRequest.Propose(
                                         sent.id(),
                                         sent.epoch(),
                                         sent.key(),
                                         bypass,
-                                        sent.fence(),
+                                        sent.fencingToken(),
                                         sent.timeoutMillis(),
                                         false));
                 return false;
@@ -452,30 +473,30 @@ class TransactionsTest {
             return true;
         });
 
-        assertThat(disorderOfRequestsForAHotKey()).isGreaterThan(20);
+        assertThat(maxReorderingOnAHotKey()).isGreaterThan(20);
     }
 
     /** Clean-ups, repairs and archiving all read their registers in such rounds. */
     @Test
-    void aRoundDoesNotKeepALargeRegisterWhileTheNodeHasNoRoom() {
-        String proposer = StrongScriptedCluster.primaries(troupe, "large").getFirst();
-        change(troupe, proposer, "large", "x".repeat(1 << 20));
-        troupe.stop(proposer);
-        StrongScriptedCluster.start(troupe, proposer);
-        Runnable free = NoRoom.in(troupe.node(proposer));
+    void roundOnALargeRegisterWaitsUntilTheNodeHasFreeMemory() {
+        String proposer = StrongScriptedCluster.primaries(cluster, "large").getFirst();
+        putOrDelete(cluster, proposer, "large", "x".repeat(1 << 20));
+        cluster.stop(proposer);
+        StrongScriptedCluster.start(cluster, proposer);
+        Runnable releaseMemory = RecordMemoryPressure.exhaust(cluster.node(proposer));
         List<StrongOutcome> outcomes = new ArrayList<>();
         StrongRequest cleanUp =
                 new StrongRequest(
                         key("large"),
-                        new StrongRequest.Resolve(new Version(1, 1), false),
+                        new StrongRequest.ResolveIntent(new Version(1, 1), false),
                         null,
                         TIMEOUT_NANOS);
 
-        troupe.node(proposer).step(cleanUp, outcomes::add);
-        troupe.pass(1_000);
+        cluster.node(proposer).executeTransactionStep(cleanUp, outcomes::add);
+        cluster.advanceMillis(1_000);
         assertThat(outcomes).isEmpty();
 
-        free.run();
-        assertThat(first(troupe, outcomes)).isNotInstanceOf(Failure.class);
+        releaseMemory.run();
+        assertThat(awaitOutcome(cluster, outcomes)).isNotInstanceOf(Failure.class);
     }
 }

@@ -1,14 +1,14 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongScriptedCluster.change;
 import static coterie.replication.strong.StrongScriptedCluster.key;
+import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.shard.Event;
 import coterie.replication.strong.register.AcceptorReply;
-import coterie.replication.strong.register.AcceptorReply.Known;
+import coterie.replication.strong.register.AcceptorReply.CurrentState;
 import coterie.replication.strong.register.AcceptorReply.Refused;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.AcceptorRequest.Accept;
@@ -21,7 +21,7 @@ import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
-import coterie.storage.CellScan;
+import coterie.storage.RegisterRowScan;
 import coterie.storage.version.Content;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -32,19 +32,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 class VolatilePromiseTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(3, 1);
-    private long id = 1L << 40;
+    private long lastMessageId = 1L << 40;
 
     VolatilePromiseTest() {
-        List.of("n1", "n2", "n3").forEach(node -> StrongScriptedCluster.register(cluster, node));
-        cluster.pass(15_000);
-        change(cluster, "n1", "first", "stores the bound");
-        cluster.pass(100);
+        List.of("n1", "n2", "n3")
+                .forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
+        cluster.advanceMillis(15_000);
+        putOrDelete(cluster, "n1", "first", "stores the bound");
+        cluster.advanceMillis(100);
     }
 
-    private void upgrade() {
-        cluster.agree(
+    private void finalizeUpgrade() {
+        cluster.applyMetadata(
                 new Command.SetLease(
-                        LeaseMetadata.DEFAULT.heldNanos(), cluster.membership().epoch()));
+                        LeaseMetadata.DEFAULT.durationNanos(), cluster.membership().epoch()));
     }
 
     private Ballot ballot(long round) {
@@ -63,30 +64,34 @@ class VolatilePromiseTest {
     }
 
     private void send(String key, AcceptorRequest request) {
-        id += 1 << Message.SHARD_BITS;
+        lastMessageId += 1 << Message.SHARD_BITS;
         cluster.node("n1")
                 .peerListener()
-                .received(
+                .onMessage(
                         ScriptedCluster.id("n2"),
-                        new RegisterRequest.Ask(
-                                id, cluster.membership().epoch(), key(key), request, 5_000));
+                        new RegisterRequest.AcceptorCall(
+                                lastMessageId,
+                                cluster.membership().epoch(),
+                                key(key),
+                                request,
+                                5_000));
     }
 
-    private AcceptorReply ask(String key, AcceptorRequest request) {
+    private AcceptorReply sendAndAwaitReply(String key, AcceptorRequest request) {
         send(key, request);
-        cluster.pass(20);
-        return cluster.said("n1", RegisterReply.AcceptorResponse.class).stream()
-                .filter(reply -> reply.id() == id)
+        cluster.advanceMillis(20);
+        return cluster.sentBy("n1", RegisterReply.AcceptorResponse.class).stream()
+                .filter(reply -> reply.id() == lastMessageId)
                 .findFirst()
                 .orElseThrow()
-                .answer();
+                .result();
     }
 
-    private long syncs(Runnable action) {
-        long before = cluster.engine("n1").position();
+    private long countSyncs(Runnable action) {
+        long before = cluster.engine("n1").lastCommitNumber();
         action.run();
-        cluster.pass(20);
-        return cluster.engine("n1").position() - before;
+        cluster.advanceMillis(20);
+        return cluster.engine("n1").lastCommitNumber() - before;
     }
 
     private void restart(String node) {
@@ -96,59 +101,61 @@ class VolatilePromiseTest {
 
     @Test
     void aNewKeyTakesOneSyncOnceTheUpgradeIsFinal() {
-        assertThat(syncs(() -> change(cluster, "n1", "a", "v"))).isEqualTo(2);
-        upgrade();
-        assertThat(syncs(() -> change(cluster, "n1", "b", "v"))).isEqualTo(1);
+        assertThat(countSyncs(() -> putOrDelete(cluster, "n1", "a", "v"))).isEqualTo(2);
+        finalizeUpgrade();
+        assertThat(countSyncs(() -> putOrDelete(cluster, "n1", "b", "v"))).isEqualTo(1);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {100, 1_000_000})
-    void aPromiseBelowOrAboveTheBoundHoldsAcrossACrash(long round) {
-        upgrade();
-        assertThat(ask("k", new Prepare(ballot(round)))).isInstanceOf(Known.class);
-        assertThat(ask("k", accept(round - 2))).isInstanceOf(Refused.class);
+    void promiseBelowOrAboveTheStoredCeilingSurvivesACrash(long round) {
+        finalizeUpgrade();
+        assertThat(sendAndAwaitReply("k", new Prepare(ballot(round))))
+                .isInstanceOf(CurrentState.class);
+        assertThat(sendAndAwaitReply("k", accept(round - 2))).isInstanceOf(Refused.class);
         restart("n1");
-        assertThat(ask("k", accept(round - 2))).isInstanceOf(Refused.class);
+        assertThat(sendAndAwaitReply("k", accept(round - 2))).isInstanceOf(Refused.class);
     }
 
     @Test
     void aPromiseReportsAVoteThatIsStillBeingStored() {
-        upgrade();
+        finalizeUpgrade();
         send("k", accept(50));
-        assertThat(((Known) ask("k", new Prepare(ballot(100)))).ballot()).isEqualTo(ballot(50));
+        assertThat(((CurrentState) sendAndAwaitReply("k", new Prepare(ballot(100)))).ballot())
+                .isEqualTo(ballot(50));
     }
 
     @Test
     void theFirstPromiseAfterAFailedCommitIsStored() {
-        upgrade();
+        finalizeUpgrade();
         cluster.disk("n1").failSyncs(1);
         send("k", accept(50));
-        cluster.pass(100);
-        assertThat(syncs(() -> send("k", new Prepare(ballot(100))))).isEqualTo(1);
-        assertThat(syncs(() -> send("k", new Prepare(ballot(200))))).isZero();
+        cluster.advanceMillis(100);
+        assertThat(countSyncs(() -> send("k", new Prepare(ballot(100))))).isEqualTo(1);
+        assertThat(countSyncs(() -> send("k", new Prepare(ballot(200))))).isZero();
     }
 
     @Test
-    void promisesWithoutVotesMoveToStorageAtTheirLimit() {
-        upgrade();
+    void oldestInMemoryPromiseIsStoredWhenTheLimitIsReached() {
+        finalizeUpgrade();
         for (int i = 0; i <= StrongReplica.MAX_VOLATILE_PROMISES; i++) {
             send("k" + i, new Prepare(ballot(100)));
         }
-        cluster.pass(100);
-        assertThat(StrongScriptedCluster.cells(cluster, "n1"))
-                .extracting(CellScan.Entry::key)
+        cluster.advanceMillis(100);
+        assertThat(StrongScriptedCluster.registerRows(cluster, "n1"))
+                .extracting(RegisterRowScan.Entry::key)
                 .contains(key("k0"));
-        assertThat(ask("k0", accept(50))).isInstanceOf(Refused.class);
-        assertThat(syncs(() -> send("next", new Prepare(ballot(100))))).isZero();
+        assertThat(sendAndAwaitReply("k0", accept(50))).isInstanceOf(Refused.class);
+        assertThat(countSyncs(() -> send("next", new Prepare(ballot(100))))).isZero();
     }
 
     @Test
-    void aRestartedReplicaRefusesOnlyTheFirstCachedBallot() {
-        upgrade();
+    void restartedReplicaRejectsOnlyTheFirstCachedBallot() {
+        finalizeUpgrade();
         List<String> keys = List.of("a", "b", "c", "d");
-        keys.forEach(key -> change(cluster, "n1", key, "before"));
+        keys.forEach(key -> putOrDelete(cluster, "n1", key, "before"));
         restart(StrongScriptedCluster.primaries(cluster, "a").getLast());
-        keys.forEach(key -> change(cluster, "n1", key, "after"));
+        keys.forEach(key -> putOrDelete(cluster, "n1", key, "after"));
         assertThat(cluster.count(Event.STRONG_BALLOT_REFUSED)).isEqualTo(1);
     }
 }

@@ -18,14 +18,14 @@ class SeedsTest {
     /** A typing error must not yield a passing run of no seeds. */
     @ParameterizedTest
     @ValueSource(strings = {"5..3", "1-100", "..4", "many"})
-    void anythingElseIsRejectedByName(String text) {
+    void invalidRangeIsRejectedWithItsTextInTheMessage(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Seeds.parse(text))
                 .withMessageContaining(text);
     }
 
     @Test
-    void theFollowingSeedsNeitherRepeatNorSkipOne() {
-        assertThat(new Seeds(1, 2).followingUpTo(4)).containsExactly(3L, 4L);
+    void followingRangeStartsDirectlyAfterTheLastSeed() {
+        assertThat(new Seeds(1, 2).nextRangeEndingAt(4)).containsExactly(3L, 4L);
     }
 }

@@ -22,7 +22,7 @@ class ElapsedTimeTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void isTheTimeSinceTheBootWithAllSleepInIt() throws IOException {
+    void matchesKernelUptime() throws IOException {
         long before = uptimeNanos();
         long elapsed = ElapsedTime.nanos();
         long after = uptimeNanos();
@@ -31,7 +31,7 @@ class ElapsedTimeTest {
     }
 
     @Test
-    void neverGoesBack() {
+    void isMonotonic() {
         long last = ElapsedTime.nanos();
         for (int i = 0; i < 10_000; i++) {
             long now = ElapsedTime.nanos();
@@ -41,9 +41,9 @@ class ElapsedTimeTest {
     }
 
     @Test
-    void eachSystemHasAClockOfItsOwnForIt() {
-        assertThat(ElapsedTime.clockOf("Linux")).isEqualTo(7);
-        assertThat(ElapsedTime.clockOf("Mac OS X")).isEqualTo(4);
-        assertThat(ElapsedTime.clockOf("Windows 11")).isNegative();
+    void clockIdDependsOnTheOperatingSystem() {
+        assertThat(ElapsedTime.clockIdOf("Linux")).isEqualTo(7);
+        assertThat(ElapsedTime.clockIdOf("Mac OS X")).isEqualTo(4);
+        assertThat(ElapsedTime.clockIdOf("Windows 11")).isNegative();
     }
 }

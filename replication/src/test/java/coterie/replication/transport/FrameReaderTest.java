@@ -14,71 +14,75 @@ import org.junit.jupiter.api.Test;
 
 class FrameReaderTest {
 
-    private static final int MANY_BYTES = 700 << 20;
+    private static final int HUGE_FRAME_BYTES = 700 << 20;
 
-    private record Stream(List<byte[]> frames, List<Integer> cuts) {}
+    private record ChunkedFrames(List<byte[]> frames, List<Integer> chunkSizes) {}
 
     private static Buffer header(int length) {
         return Buffer.buffer().appendInt(length);
     }
 
     @Test
-    void findsEveryFrameHoweverTheStreamIsCut() {
-        Gen<Stream> streams =
+    void readsEveryFrameRegardlessOfChunkBoundaries() {
+        Gen<ChunkedFrames> streams =
                 Gen.lists(Gen.bytes(1, 3_000), 0, 12)
                         .flatMap(frames ->
                                 Gen.lists(Gen.ints(1, 4_000), 1, 9)
-                                        .map(cuts -> new Stream(frames, cuts)));
+                                        .map(chunkSizes -> new ChunkedFrames(frames, chunkSizes)));
         Property.forAll(
                 500,
                 streams,
                 stream -> {
-                    Buffer all = Buffer.buffer();
+                    Buffer encoded = Buffer.buffer();
                     stream.frames()
-                            .forEach(frame -> all.appendInt(frame.length).appendBytes(frame));
+                            .forEach(frame -> encoded.appendInt(frame.length).appendBytes(frame));
                     FrameReader reader = new FrameReader();
-                    List<byte[]> found = new ArrayList<>();
-                    int at = 0;
-                    for (int i = 0; at < all.length(); i++) {
+                    List<byte[]> decoded = new ArrayList<>();
+                    int position = 0;
+                    for (int i = 0; position < encoded.length(); i++) {
                         int end =
                                 Math.min(
-                                        all.length(),
-                                        at + stream.cuts().get(i % stream.cuts().size()));
+                                        encoded.length(),
+                                        position
+                                                + stream.chunkSizes()
+                                                        .get(i % stream.chunkSizes().size()));
                         reader.read(
-                                all.getBuffer(at, end),
-                                (bytes, from, length) ->
-                                        found.add(Arrays.copyOfRange(bytes, from, from + length)));
-                        at = end;
+                                encoded.getBuffer(position, end),
+                                (bytes, offset, length) ->
+                                        decoded.add(
+                                                Arrays.copyOfRange(
+                                                        bytes, offset, offset + length)));
+                        position = end;
                     }
-                    assertThat(found).hasSameSizeAs(stream.frames());
-                    for (int i = 0; i < found.size(); i++) {
-                        assertThat(found.get(i)).isEqualTo(stream.frames().get(i));
+                    assertThat(decoded).hasSameSizeAs(stream.frames());
+                    for (int i = 0; i < decoded.size(); i++) {
+                        assertThat(decoded.get(i)).isEqualTo(stream.frames().get(i));
                     }
                 });
     }
 
     @Test
-    void spendsNoMemoryOnALengthAlone() throws Exception {
+    void lengthPrefixAloneAllocatesNoMemory() throws Exception {
         FrameReader reader = new FrameReader();
-        reader.limit(MANY_BYTES);
-        reader.read(header(MANY_BYTES).appendBytes(new byte[100]), (_, _, _) -> false);
-        assertThat(reader.heldBytes()).isEqualTo(FrameReader.HANDSHAKE_LIMIT_BYTES);
+        reader.setLimit(HUGE_FRAME_BYTES);
+        reader.read(header(HUGE_FRAME_BYTES).appendBytes(new byte[100]), (_, _, _) -> false);
+        assertThat(reader.bufferCapacity()).isEqualTo(FrameReader.HANDSHAKE_LIMIT_BYTES);
     }
 
     @Test
-    void givesMemoryBackAfterALongFrame() throws Exception {
+    void shrinksBufferAfterALongFrame() throws Exception {
         FrameReader reader = new FrameReader();
-        reader.limit(MANY_BYTES);
+        reader.setLimit(HUGE_FRAME_BYTES);
         List<Integer> lengths = new ArrayList<>();
         reader.read(
                 header(1 << 20).appendBytes(new byte[1 << 20]),
                 (_, _, length) -> lengths.add(length));
         assertThat(lengths).containsExactly(1 << 20);
-        assertThat(reader.heldBytes()).isEqualTo(FrameReader.HANDSHAKE_LIMIT_BYTES);
+        assertThat(reader.bufferCapacity()).isEqualTo(FrameReader.HANDSHAKE_LIMIT_BYTES);
     }
 
     @Test
-    void takesAFrameOfItsLimitAndNoneLonger() throws Exception {
+    void acceptsFrameAtTheLimitAndRejectsInvalidLengths() throws Exception {
         int limit = FrameReader.HANDSHAKE_LIMIT_BYTES;
         List<Integer> lengths = new ArrayList<>();
         new FrameReader()
@@ -86,24 +90,26 @@ class FrameReaderTest {
                         header(limit).appendBytes(new byte[limit]),
                         (_, _, length) -> lengths.add(length));
         assertThat(lengths).containsExactly(limit);
-        for (int wrong : new int[] {limit + 1, 0, -1, Integer.MIN_VALUE}) {
-            assertThatThrownBy(() -> new FrameReader().read(header(wrong), (_, _, _) -> true))
+        for (int invalidLength : new int[] {limit + 1, 0, -1, Integer.MIN_VALUE}) {
+            assertThatThrownBy(
+                            () -> new FrameReader().read(header(invalidLength), (_, _, _) -> true))
                     .isInstanceOf(MalformedException.class)
                     .hasMessageContaining("1 to 4096 are allowed");
         }
     }
 
     @Test
-    void stopsWhenItIsTold() throws Exception {
-        List<Integer> lengths = new ArrayList<>();
-        Buffer two = header(1).appendByte((byte) 7).appendBuffer(header(1)).appendByte((byte) 8);
+    void stopsReadingWhenTheHandlerReturnsFalse() throws Exception {
+        List<Integer> payloadBytes = new ArrayList<>();
+        Buffer twoFrames =
+                header(1).appendByte((byte) 7).appendBuffer(header(1)).appendByte((byte) 8);
         new FrameReader()
                 .read(
-                        two,
-                        (bytes, from, _) -> {
-                            lengths.add((int) bytes[from]);
+                        twoFrames,
+                        (bytes, offset, _) -> {
+                            payloadBytes.add((int) bytes[offset]);
                             return false;
                         });
-        assertThat(lengths).containsExactly(7);
+        assertThat(payloadBytes).containsExactly(7);
     }
 }

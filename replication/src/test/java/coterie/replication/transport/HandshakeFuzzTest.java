@@ -22,17 +22,17 @@ import org.junit.jupiter.api.Test;
 @Tag("fuzzing")
 class HandshakeFuzzTest {
 
-    private static Handshake of(NodeId self) {
-        HostPort at = new HostPort("h", 1);
+    private static Handshake handshakeOf(NodeId self) {
+        HostPort address = new HostPort("h", 1);
         PeerSettings settings =
                 new PeerSettings(
-                        Fixture.CLUSTER,
+                        TransportFixture.CLUSTER,
                         self,
-                        at,
-                        at,
-                        at,
-                        Map.of(Fixture.N1, at, Fixture.N2, at),
-                        Fixture.LIMITS);
+                        address,
+                        address,
+                        address,
+                        Map.of(TransportFixture.N1, address, TransportFixture.N2, address),
+                        TransportFixture.LIMITS);
         return new Handshake(
                 settings,
                 new Peers(settings, new TransportCounters()),
@@ -42,32 +42,33 @@ class HandshakeFuzzTest {
     }
 
     @Test
-    void firstFramesAreJudgedOrRejected() {
-        Handshake judge = of(Fixture.N1);
-        List<Buffer> sound =
+    void fuzzedFirstFrameIsDecodedOrRejected() {
+        Handshake handshake = handshakeOf(TransportFixture.N1);
+        List<Buffer> validFrames =
                 List.of(
-                        of(Fixture.N2).hello(0),
-                        NonMemberFrame.ask(new byte[9]),
+                        handshakeOf(TransportFixture.N2).hello(0),
+                        NonMemberFrame.encodeRequest(new byte[9]),
                         HandshakeFrame.rejection(RejectionReason.OTHER, "no"));
         Fuzz.bytes(
-                Gen.oneOf(sound).map(Buffer::getBytes),
+                Gen.oneOf(validFrames).map(Buffer::getBytes),
                 frames ->
                         new FrameReader()
                                 .read(
                                         Buffer.buffer(frames),
-                                        (bytes, at, length) ->
-                                                judge.judge(bytes, at, length)
+                                        (bytes, offset, length) ->
+                                                handshake.readHello(bytes, offset, length)
                                                         instanceof Handshake.Accepted),
                 MalformedException.class);
     }
 
     @Test
-    void nothingPassesTheProofOfTheSecretByChance() {
+    void fuzzedInputNeverPassesSharedSecretAuthentication() {
         Fuzz.texts(
                 List.of("S".repeat(65)),
                 text -> {
                     EmbeddedChannel listener =
-                            new EmbeddedChannel(SharedSecretHandshake.listening(List.of("secret")));
+                            new EmbeddedChannel(
+                                    SharedSecretHandshake.forListener(List.of("secret")));
                     try {
                         listener.writeInbound(Unpooled.copiedBuffer(text, ISO_8859_1));
                     } finally {

@@ -1,7 +1,7 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,10 +25,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class HandshakeTest {
 
-    private static final ClusterId OTHER = new ClusterId("00000000deadbeef");
+    private static final ClusterId OTHER_CLUSTER_ID = new ClusterId("00000000deadbeef");
 
-    private final Fixture fixture = new Fixture();
-    private final Recorder heard = new Recorder();
+    private final TransportFixture fixture = new TransportFixture();
+    private final RecordingPeerListener listener = new RecordingPeerListener();
 
     @AfterEach
     void close() {
@@ -43,22 +43,22 @@ class HandshakeTest {
         return Arrays.copyOfRange(frame, FrameReader.HEADER_BYTES, frame.length);
     }
 
-    private Handshake.Verdict judge(byte[] hello) throws MalformedException {
-        return RawPeer.handshake(fixture.settings(N1)).judge(hello, 0, hello.length);
+    private Handshake.Result readHelloAtN1(byte[] hello) throws MalformedException {
+        return RawPeer.handshake(fixture.settings(N1)).readHello(hello, 0, hello.length);
     }
 
     @Test
-    void hasTheseBytes() {
+    void helloAndRejectionHaveAStableEncoding() {
         var address = new HostPort("h", 1);
         PeerSettings settings =
                 new PeerSettings(
-                        Fixture.CLUSTER,
+                        TransportFixture.CLUSTER,
                         N1,
                         address,
                         address,
                         new HostPort("h", 2),
                         fixture.settings(N1).peers(),
-                        Fixture.LIMITS);
+                        TransportFixture.LIMITS);
         Handshake handshake =
                 new Handshake(
                         settings,
@@ -101,8 +101,8 @@ class HandshakeTest {
     }
 
     @Test
-    void acceptsAMemberAndTellsWhatItSaid() throws Exception {
-        assertThat(judge(helloOf(fixture.settings(N2))))
+    void acceptsAMemberAndReturnsItsGreeting() throws Exception {
+        assertThat(readHelloAtN1(helloOf(fixture.settings(N2))))
                 .isInstanceOfSatisfying(
                         Handshake.Accepted.class,
                         accepted -> {
@@ -110,7 +110,7 @@ class HandshakeTest {
                             assertThat(accepted.greeting())
                                     .isEqualTo(
                                             new Greeting(
-                                                    Fixture.CLUSTER,
+                                                    TransportFixture.CLUSTER,
                                                     N2,
                                                     0,
                                                     1,
@@ -118,23 +118,23 @@ class HandshakeTest {
                                                     Epoch.FIRST,
                                                     fixture.address(N2),
                                                     new HostPort("127.0.0.1", 8000),
-                                                    Fixture.LIMITS.frameBytes(),
+                                                    TransportFixture.LIMITS.frameBytes(),
                                                     Greeting.FEATURES));
                         });
     }
 
     @Test
-    void agreesOnTheLowerMinorVersionWithANewerPeerAndIgnoresWhatItAppends() throws Exception {
+    void negotiatesLowerMinorVersionWithNewerPeerAndIgnoresTrailingBytes() throws Exception {
         byte[] hello = Arrays.copyOf(helloOf(fixture.settings(N2)), 200);
         hello[8] = 9;
-        assertThat(judge(hello))
+        assertThat(readHelloAtN1(hello))
                 .isInstanceOfSatisfying(
                         Handshake.Accepted.class,
                         accepted ->
                                 assertThat(accepted.version()).isEqualTo(ProtocolVersion.CURRENT));
     }
 
-    private PeerSettings initial(NodeId self, int portOfN2) {
+    private PeerSettings settingsWithInitialMembers(NodeId self, int portOfN2) {
         PeerSettings settings = fixture.settings(self);
         return new PeerSettings(
                 settings.clusterId(),
@@ -151,15 +151,19 @@ class HandshakeTest {
     }
 
     @Test
-    void rejectsAInitialMemberThatWasGivenAnotherListAndSaysWhereItDiffers() throws Exception {
-        byte[] hello = helloOf(initial(N2, 2));
-        assertThat(RawPeer.handshake(initial(N1, 2)).judge(hello, 0, hello.length))
+    void rejectsDifferentInitialMemberListAndNamesTheDifference() throws Exception {
+        byte[] hello = helloOf(settingsWithInitialMembers(N2, 2));
+        assertThat(
+                        RawPeer.handshake(settingsWithInitialMembers(N1, 2))
+                                .readHello(hello, 0, hello.length))
                 .isInstanceOf(Handshake.Accepted.class);
-        assertThat(judge(hello)).isInstanceOf(Handshake.Accepted.class);
-        assertThat(RawPeer.handshake(initial(N1, 3)).judge(hello, 0, hello.length))
+        assertThat(readHelloAtN1(hello)).isInstanceOf(Handshake.Accepted.class);
+        assertThat(
+                        RawPeer.handshake(settingsWithInitialMembers(N1, 3))
+                                .readHello(hello, 0, hello.length))
                 .isEqualTo(
-                        new Handshake.Refused(
-                                RejectionReason.OTHER_FOUNDERS,
+                        new Handshake.Rejected(
+                                RejectionReason.OTHER_INITIAL_MEMBERS,
                                 "the cluster cannot form: --cluster must be the same list on each"
                                         + " initial member, but node n2 was given a different address"
                                         + " for n2 than n1, which was given h:3"));
@@ -167,32 +171,34 @@ class HandshakeTest {
 
     /** The cluster knows where its members are by now, and the list of its founding does not. */
     @Test
-    void takesAInitialMemberThatBeginsAnewWhereTheClusterHasMoved() throws Exception {
-        byte[] hello = helloOf(initial(N2, 3));
-        PeerSettings settings = initial(N1, 2);
+    void formedClusterAcceptsWipedInitialMemberThatListsCurrentAddresses() throws Exception {
+        byte[] hello = helloOf(settingsWithInitialMembers(N2, 3));
+        PeerSettings settings = settingsWithInitialMembers(N1, 2);
         Peers peers = new Peers(settings, new TransportCounters());
-        Handshake formed = handshake(settings, peers);
-        peers.clusterIs(OTHER);
-        assertThat(formed.judge(hello, 0, hello.length)).isInstanceOf(Handshake.Refused.class);
+        Handshake formedClusterHandshake = handshake(settings, peers);
+        peers.setClusterId(OTHER_CLUSTER_ID);
+        assertThat(formedClusterHandshake.readHello(hello, 0, hello.length))
+                .isInstanceOf(Handshake.Rejected.class);
 
-        peers.membersAre(Map.of(N2, new HostPort("h", 3)), Set.of());
-        byte[] moved = helloOf(moved(settings, N2));
+        peers.setMembers(Map.of(N2, new HostPort("h", 3)), Set.of());
+        byte[] movedHello = helloOf(settingsWithCurrentAddresses(settings, N2));
 
-        assertThat(formed.judge(moved, 0, moved.length)).isInstanceOf(Handshake.Accepted.class);
+        assertThat(formedClusterHandshake.readHello(movedHello, 0, movedHello.length))
+                .isInstanceOf(Handshake.Accepted.class);
     }
 
     /** Told where all are found now: this node at the address that it gives in its handshakes. */
-    private static PeerSettings moved(PeerSettings ofN1, NodeId self) {
+    private static PeerSettings settingsWithCurrentAddresses(PeerSettings n1Settings, NodeId self) {
         return new PeerSettings(
-                ofN1.clusterId(),
+                n1Settings.clusterId(),
                 self,
-                ofN1.bind(),
-                ofN1.advertised(),
-                ofN1.httpAdvertised(),
-                ofN1.peers(),
-                new TreeMap<>(Map.of(N1, ofN1.advertised(), N2, new HostPort("h", 3))),
+                n1Settings.bind(),
+                n1Settings.advertised(),
+                n1Settings.httpAdvertised(),
+                n1Settings.peers(),
+                new TreeMap<>(Map.of(N1, n1Settings.advertised(), N2, new HostPort("h", 3))),
                 0,
-                ofN1.limits(),
+                n1Settings.limits(),
                 PeerAuthenticator.NONE,
                 false);
     }
@@ -203,28 +209,30 @@ class HandshakeTest {
 
     /** Both were founded by the same list of names. */
     @Test
-    void rejectsANodeOfAClusterThatHasAnotherIdOfItsOwn() throws Exception {
-        PeerSettings theirs = fixture.settings(N2);
-        Peers there = new Peers(theirs, new TransportCounters());
-        Peers here = new Peers(fixture.settings(N1), new TransportCounters());
-        Handshake judge = handshake(fixture.settings(N1), here);
-        here.clusterIs(OTHER);
-        byte[] unknowing = withoutLength(handshake(theirs, there).hello(0).getBytes());
-        assertThat(judge.judge(unknowing, 0, unknowing.length))
+    void rejectsNodeWithSameBootstrapIdButDifferentClusterId() throws Exception {
+        PeerSettings remoteSettings = fixture.settings(N2);
+        Peers remotePeers = new Peers(remoteSettings, new TransportCounters());
+        Peers localPeers = new Peers(fixture.settings(N1), new TransportCounters());
+        Handshake handshake = handshake(fixture.settings(N1), localPeers);
+        localPeers.setClusterId(OTHER_CLUSTER_ID);
+        byte[] helloWithoutId =
+                withoutLength(handshake(remoteSettings, remotePeers).hello(0).getBytes());
+        assertThat(handshake.readHello(helloWithoutId, 0, helloWithoutId.length))
                 .isInstanceOf(Handshake.Accepted.class);
 
-        there.clusterIs(new ClusterId("00000000000000aa"));
-        byte[] foreign = withoutLength(handshake(theirs, there).hello(0).getBytes());
+        remotePeers.setClusterId(new ClusterId("00000000000000aa"));
+        byte[] foreignHello =
+                withoutLength(handshake(remoteSettings, remotePeers).hello(0).getBytes());
 
-        assertThat(judge.judge(foreign, 0, foreign.length))
+        assertThat(handshake.readHello(foreignHello, 0, foreignHello.length))
                 .isEqualTo(
-                        new Handshake.Refused(
+                        new Handshake.Rejected(
                                 RejectionReason.OTHER_CLUSTER,
                                 "node n2 belongs to cluster 00000000000000aa,"
                                         + " and n1 to cluster 00000000deadbeef"));
     }
 
-    private PeerSettings living(NodeId self, long life) {
+    private PeerSettings settingsWithRunId(NodeId self, long runId) {
         PeerSettings settings = fixture.settings(self);
         return new PeerSettings(
                 settings.clusterId(),
@@ -234,147 +242,161 @@ class HandshakeTest {
                 settings.httpAdvertised(),
                 settings.peers(),
                 settings.initialMembers(),
-                life,
+                runId,
                 settings.limits(),
                 PeerAuthenticator.NONE,
                 false);
     }
 
     @Test
-    void rejectsASecondProcessOfANameAsLongAsTheFirstIsThere() throws Exception {
-        PeerTransport one = fixture.start(living(N1, 1), heard);
-        PeerTransport two = fixture.start(living(N2, 2), new Recorder());
-        heard.waitFor("connected n2");
-        Fixture.until(() -> one.statistics().incomingConnections() == 1);
+    void rejectsSecondProcessWithSameNodeIdWhileTheFirstIsConnected() throws Exception {
+        PeerTransport n1 = fixture.start(settingsWithRunId(N1, 1), listener);
+        PeerTransport n2 = fixture.start(settingsWithRunId(N2, 2), new RecordingPeerListener());
+        listener.waitFor("connected n2");
+        TransportFixture.awaitCondition(() -> n1.statistics().incomingConnections() == 1);
 
-        try (RawPeer copy = new RawPeer(fixture.address(N1))) {
-            assertThat(copy.greet(living(N2, 3), living(N1, 1)))
+        try (RawPeer duplicate = new RawPeer(fixture.address(N1))) {
+            assertThat(duplicate.sendHello(settingsWithRunId(N2, 3), settingsWithRunId(N1, 1)))
                     .isInstanceOfSatisfying(
-                            Handshake.RefusedByPeer.class,
+                            Handshake.RejectedByPeer.class,
                             rejected -> {
-                                assertThat(rejected.reason()).isEqualTo(RejectionReason.RUNS_TWICE);
+                                assertThat(rejected.reason())
+                                        .isEqualTo(RejectionReason.DUPLICATE_PROCESS);
                                 assertThat(rejected.detail())
                                         .contains("node n2 is already running");
                             });
         }
-        Fixture.await(two.abort());
-        heard.waitFor("disconnected n2");
-        Fixture.until(() -> one.statistics().incomingConnections() == 0);
+        TransportFixture.await(n2.abort());
+        listener.waitFor("disconnected n2");
+        TransportFixture.awaitCondition(() -> n1.statistics().incomingConnections() == 0);
 
-        try (RawPeer next = new RawPeer(fixture.address(N1))) {
-            assertThat(next.greet(living(N2, 3), living(N1, 1)))
+        try (RawPeer successor = new RawPeer(fixture.address(N1))) {
+            assertThat(successor.sendHello(settingsWithRunId(N2, 3), settingsWithRunId(N1, 1)))
                     .isInstanceOf(Handshake.Accepted.class);
         }
     }
 
     @Test
-    void rejectsAnotherMajorVersionWithoutReadingOn() throws Exception {
+    void rejectsDifferentMajorVersionWithoutReadingTheBody() throws Exception {
         byte[] hello = Arrays.copyOf(helloOf(fixture.settings(N2)), 9);
         hello[6] = 2;
-        assertThat(judge(hello))
+        assertThat(readHelloAtN1(hello))
                 .isEqualTo(
-                        new Handshake.Refused(
+                        new Handshake.Rejected(
                                 RejectionReason.INCOMPATIBLE_VERSION,
                                 "protocol 2.0 is incompatible with protocol 1.0"));
     }
 
     @Test
-    void namesBothClustersWhenItRejectsOne() throws Exception {
-        assertThat(judge(helloOf(fixture.settings(OTHER, N2, Fixture.LIMITS))))
+    void rejectionOfAnotherClusterNamesBothClusterIds() throws Exception {
+        assertThat(
+                        readHelloAtN1(
+                                helloOf(
+                                        fixture.settings(
+                                                OTHER_CLUSTER_ID, N2, TransportFixture.LIMITS))))
                 .isEqualTo(
-                        new Handshake.Refused(
+                        new Handshake.Rejected(
                                 RejectionReason.OTHER_CLUSTER,
                                 "node n2 belongs to cluster 00000000deadbeef, and n1 to cluster"
                                         + " 00000000c07e21e0"));
     }
 
     @Test
-    void rejectsStrangersAndItsOwnName() throws Exception {
-        assertThat(judge(helloOf(fixture.settings(new NodeId("n9")))))
+    void rejectsNonMembersAndItsOwnNodeId() throws Exception {
+        assertThat(readHelloAtN1(helloOf(fixture.settings(new NodeId("n9")))))
                 .isEqualTo(
-                        new Handshake.Refused(
+                        new Handshake.Rejected(
                                 RejectionReason.UNKNOWN_NODE,
                                 "node n9 is not a member of the cluster"));
-        assertThat(judge(helloOf(fixture.settings(N1))))
+        assertThat(readHelloAtN1(helloOf(fixture.settings(N1))))
                 .isEqualTo(
-                        new Handshake.Refused(RejectionReason.SAME_NODE, "both sides are node n1"));
+                        new Handshake.Rejected(
+                                RejectionReason.SAME_NODE, "both sides are node n1"));
     }
 
     @Test
-    void takesNoTruncatedHandshakeButThoseOfOlderVersions() throws Exception {
+    void rejectsTruncatedHelloUnlessItMatchesAnOlderFormat() throws Exception {
         byte[] hello = helloOf(fixture.settings(N2));
-        Set<Integer> whole = Set.of(hello.length - 10, hello.length - 9, hello.length - 1);
-        for (int length : whole) {
-            assertThat(judge(Arrays.copyOf(hello, length))).isInstanceOf(Handshake.Accepted.class);
+        Set<Integer> validLengths = Set.of(hello.length - 10, hello.length - 9, hello.length - 1);
+        for (int length : validLengths) {
+            assertThat(readHelloAtN1(Arrays.copyOf(hello, length)))
+                    .isInstanceOf(Handshake.Accepted.class);
         }
         for (int length = 0; length < hello.length; length++) {
-            if (whole.contains(length)) {
+            if (validLengths.contains(length)) {
                 continue;
             }
-            byte[] cut = Arrays.copyOf(hello, length);
-            assertThatThrownBy(() -> judge(cut)).isInstanceOf(MalformedException.class);
+            byte[] truncated = Arrays.copyOf(hello, length);
+            assertThatThrownBy(() -> readHelloAtN1(truncated))
+                    .isInstanceOf(MalformedException.class);
         }
     }
 
     @Test
-    void readsARequestInsteadOfAHelloAndNoneThatIsCut() throws Exception {
-        byte[] ask = withoutLength(NonMemberFrame.ask(new byte[] {1, 2}).getBytes());
-        assertThat(judge(ask))
+    void acceptsNonMemberRequestUnlessTruncatedOrIncompatible() throws Exception {
+        byte[] request = withoutLength(NonMemberFrame.encodeRequest(new byte[] {1, 2}).getBytes());
+        assertThat(readHelloAtN1(request))
                 .isEqualTo(
-                        new Handshake.Asked(
+                        new Handshake.NonMemberRequest(
                                 Buffer.buffer(new byte[] {1, 2}), ProtocolVersion.CURRENT));
-        for (int length = 0; length < ask.length; length++) {
-            byte[] cut = Arrays.copyOf(ask, length);
-            assertThatThrownBy(() -> judge(cut)).isInstanceOf(MalformedException.class);
+        for (int length = 0; length < request.length; length++) {
+            byte[] truncated = Arrays.copyOf(request, length);
+            assertThatThrownBy(() -> readHelloAtN1(truncated))
+                    .isInstanceOf(MalformedException.class);
         }
-        ask[6] = 2;
-        assertThat(judge(ask))
+        request[6] = 2;
+        assertThat(readHelloAtN1(request))
                 .isEqualTo(
-                        new Handshake.Refused(
+                        new Handshake.Rejected(
                                 RejectionReason.INCOMPATIBLE_VERSION,
                                 "protocol 2.0 is incompatible with protocol 1.0"));
     }
 
     @Test
-    void takesNoRequestForAWelcome() {
-        byte[] ask = withoutLength(NonMemberFrame.ask(new byte[] {1, 2}).getBytes());
+    void rejectsRequestFrameWhenAWelcomeIsExpected() {
+        byte[] request = withoutLength(NonMemberFrame.encodeRequest(new byte[] {1, 2}).getBytes());
         assertThatThrownBy(() ->
-                        RawPeer.handshake(fixture.settings(N1)).answer(N2, ask, 0, ask.length))
+                        RawPeer.handshake(fixture.settings(N1))
+                                .readWelcome(N2, request, 0, request.length))
                 .isInstanceOf(MalformedException.class)
                 .hasMessageContaining("kind 4 where 2");
     }
 
     @Test
-    void doesNotTakeAnotherNodeForTheOneItLooksFor() throws Exception {
-        Handshake three = RawPeer.handshake(fixture.settings(Fixture.N3));
+    void rejectsWelcomeFromAnUnexpectedNode() throws Exception {
+        Handshake n3Handshake = RawPeer.handshake(fixture.settings(TransportFixture.N3));
         var accepted =
                 (Handshake.Accepted)
-                        three.judge(
+                        n3Handshake.readHello(
                                 helloOf(fixture.settings(N1)),
                                 0,
                                 helloOf(fixture.settings(N1)).length);
-        byte[] welcome = withoutLength(three.welcome(accepted, 0).getBytes());
-        assertThat(RawPeer.handshake(fixture.settings(N1)).answer(N2, welcome, 0, welcome.length))
+        byte[] welcome = withoutLength(n3Handshake.welcome(accepted, 0).getBytes());
+        assertThat(
+                        RawPeer.handshake(fixture.settings(N1))
+                                .readWelcome(N2, welcome, 0, welcome.length))
                 .isEqualTo(
-                        new Handshake.Refused(
+                        new Handshake.Rejected(
                                 RejectionReason.OTHER_NODE,
                                 "node n3 responded where n2 was expected"));
     }
 
     @Test
-    void keepsTwoClustersApart() throws Exception {
-        PeerTransport ours = fixture.start(fixture.settings(N1), heard);
-        PeerTransport theirs =
-                fixture.start(fixture.settings(OTHER, N2, Fixture.LIMITS), new Recorder());
-        heard.waitFor("disconnected n2");
-        Fixture.until(() -> refusals(ours) > 1 && refusals(theirs) > 1);
-        assertThat(theirs.statistics().rejectedHandshakes().get(RejectionReason.OTHER_CLUSTER))
+    void nodesOfDifferentClustersNeverConnect() throws Exception {
+        PeerTransport local = fixture.start(fixture.settings(N1), listener);
+        PeerTransport remote =
+                fixture.start(
+                        fixture.settings(OTHER_CLUSTER_ID, N2, TransportFixture.LIMITS),
+                        new RecordingPeerListener());
+        listener.waitFor("disconnected n2");
+        TransportFixture.awaitCondition(() -> rejections(local) > 1 && rejections(remote) > 1);
+        assertThat(remote.statistics().rejectedHandshakes().get(RejectionReason.OTHER_CLUSTER))
                 .isGreaterThan(1);
-        assertThat(ours.statistics().outgoingConnections()).isZero();
-        assertThat(ours.statistics().incomingConnections()).isZero();
+        assertThat(local.statistics().outgoingConnections()).isZero();
+        assertThat(local.statistics().incomingConnections()).isZero();
     }
 
-    private static long refusals(PeerTransport transport) {
+    private static long rejections(PeerTransport transport) {
         return transport
                 .statistics()
                 .rejectedByPeers()
@@ -382,11 +404,11 @@ class HandshakeTest {
     }
 
     @Test
-    void saysOnlyOnceWhyItRejects() {
+    void repeatedRejectionIsLoggedOnceUntilEvicted() {
         RejectionLog log = new RejectionLog();
         assertThat(log.log("h", RejectionReason.UNKNOWN_NODE, "node x")).isTrue();
         assertThat(log.log("h", RejectionReason.UNKNOWN_NODE, "node x")).isFalse();
-        for (int i = 0; i < RejectionLog.REMEMBERED; i++) {
+        for (int i = 0; i < RejectionLog.MAX_ENTRIES; i++) {
             assertThat(log.log("h" + i, RejectionReason.UNKNOWN_NODE, "node x")).isTrue();
         }
         assertThat(log.log("h", RejectionReason.UNKNOWN_NODE, "node x")).isTrue();
@@ -394,21 +416,24 @@ class HandshakeTest {
 
     @ParameterizedTest
     @CsvSource({"0, V0_1, V0_2", "3, V0_2, V0_3", "11, V0_3, V0_4"})
-    void rejectsAReleaseOnceTheClusterHasANewerVersion(
-            byte announced, ClusterVersion own, ClusterVersion newer) throws Exception {
+    void rejectsOlderReleaseOnceTheClusterRequiresANewerVersion(
+            byte featureBits, ClusterVersion peerVersion, ClusterVersion newer) throws Exception {
         String hello = HexFormat.of().formatHex(helloOf(fixture.settings(N2)));
-        int features = hello.lastIndexOf(HexFormat.of().toHexDigits(Greeting.FEATURES));
-        byte[] old = HexFormat.of().parseHex(hello);
-        old[features / 2 + Long.BYTES - 1] = announced;
+        int featuresOffset = hello.lastIndexOf(HexFormat.of().toHexDigits(Greeting.FEATURES));
+        byte[] oldHello = HexFormat.of().parseHex(hello);
+        oldHello[featuresOffset / 2 + Long.BYTES - 1] = featureBits;
         PeerSettings settings = fixture.settings(N1);
         Peers peers = new Peers(settings, new TransportCounters());
         Handshake handshake =
                 new Handshake(settings, peers, 1, () -> List.of(7L), () -> Epoch.FIRST);
-        peers.requireVersion(own);
-        assertThat(handshake.judge(old, 0, old.length)).isInstanceOf(Handshake.Accepted.class);
+        peers.requireVersion(peerVersion);
+        assertThat(handshake.readHello(oldHello, 0, oldHello.length))
+                .isInstanceOf(Handshake.Accepted.class);
 
         peers.requireVersion(newer);
 
-        assertThat(handshake.judge(old, 0, old.length)).asString().contains("INCOMPATIBLE_VERSION");
+        assertThat(handshake.readHello(oldHello, 0, oldHello.length))
+                .asString()
+                .contains("INCOMPATIBLE_VERSION");
     }
 }

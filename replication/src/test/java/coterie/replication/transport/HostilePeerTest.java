@@ -1,7 +1,7 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.HostPort;
@@ -26,32 +26,32 @@ import org.junit.jupiter.api.Test;
 /** What comes over the peer port and should not. In each case a good peer is served as before. */
 class HostilePeerTest {
 
-    private final Fixture fixture = new Fixture();
-    private final Recorder heard = new Recorder();
-    private final BlockingQueue<Consumer<byte[]>> asked = new LinkedBlockingQueue<>();
+    private final TransportFixture fixture = new TransportFixture();
+    private final RecordingPeerListener listener = new RecordingPeerListener();
+    private final BlockingQueue<Consumer<byte[]>> pendingResponders = new LinkedBlockingQueue<>();
     private PeerTransport node = fixture.create(fixture.settings(N1), 1);
 
     @BeforeEach
     void start() {
-        fixture.start(node, heard);
+        fixture.start(node, listener);
     }
 
     @AfterEach
-    void servesAGoodPeerAllTheSame() throws Exception {
-        try (RawPeer good = greeted()) {
-            good.writeFrame(RawPeer.bytesOf(new Gossip.Ping(99, Epoch.FIRST, 0, List.of())));
-            assertThat(heard.next())
+    void assertValidPeerIsStillServed() throws Exception {
+        try (RawPeer validPeer = connectAsMember()) {
+            validPeer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(99, Epoch.FIRST, 0, List.of())));
+            assertThat(listener.nextMessage())
                     .isEqualTo(
-                            new Recorder.Received(
+                            new RecordingPeerListener.Received(
                                     N2, new Gossip.Ping(99, Epoch.FIRST, 0, List.of())));
         }
-        assertThat(fixture.broken).isEmpty();
+        assertThat(fixture.fatalErrors).isEmpty();
         fixture.close();
     }
 
-    private RawPeer greeted() throws Exception {
+    private RawPeer connectAsMember() throws Exception {
         RawPeer peer = new RawPeer(fixture.address(N1));
-        assertThat(peer.greet(fixture.settings(N2), fixture.settings(N1)))
+        assertThat(peer.sendHello(fixture.settings(N2), fixture.settings(N1)))
                 .isInstanceOf(Handshake.Accepted.class);
         return peer;
     }
@@ -68,13 +68,15 @@ class HostilePeerTest {
     }
 
     @Test
-    void saysWhyItRejectsAFrameThatIsNoHandshake() throws Exception {
+    void rejectsInvalidHandshakeWithAReason() throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             peer.writeFrame("what is this".getBytes(StandardCharsets.US_ASCII));
-            byte[] answer = peer.readFrame();
-            assertThat(RawPeer.handshake(fixture.settings(N2)).answer(N1, answer, 0, answer.length))
+            byte[] response = peer.readFrame();
+            assertThat(
+                            RawPeer.handshake(fixture.settings(N2))
+                                    .readWelcome(N1, response, 0, response.length))
                     .isInstanceOfSatisfying(
-                            Handshake.RefusedByPeer.class,
+                            Handshake.RejectedByPeer.class,
                             rejected -> {
                                 assertThat(rejected.reason()).isEqualTo(RejectionReason.MALFORMED);
                                 assertThat(rejected.detail()).contains("invalid handshake");
@@ -84,17 +86,17 @@ class HostilePeerTest {
     }
 
     @Test
-    void takesNoMessageBeforeTheHandshake() throws Exception {
+    void rejectsMessageBeforeTheHandshake() throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             peer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(1, Epoch.FIRST, 0, List.of())));
             assertThat(peer.isClosedByPeer()).isTrue();
         }
-        assertThat(heard.messages).isEmpty();
+        assertThat(listener.messages).isEmpty();
         assertThat(node.statistics().framesIn()).isZero();
     }
 
     @Test
-    void rejectsAHandshakeThatIsLongerThanAnyCanBe() throws Exception {
+    void rejectsOversizedHandshake() throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             peer.write(HexFormat.of().parseHex("00001001"));
             assertThat(peer.isClosedByPeer()).isTrue();
@@ -104,9 +106,9 @@ class HostilePeerTest {
 
     @Test
     void closesAConnectionWhoseFrameIsTooLong() throws Exception {
-        try (RawPeer peer = greeted()) {
+        try (RawPeer peer = connectAsMember()) {
             byte[] length = new byte[FrameReader.HEADER_BYTES];
-            FrameReader.putLength(length, 0, Fixture.LIMITS.frameBytes() + 1);
+            FrameReader.putLength(length, 0, TransportFixture.LIMITS.frameBytes() + 1);
             peer.write(length);
             assertThat(peer.isClosedByPeer()).isTrue();
         }
@@ -114,27 +116,27 @@ class HostilePeerTest {
     }
 
     @Test
-    void closesAConnectionWhoseFrameIsNoMessage() throws Exception {
-        try (RawPeer peer = greeted()) {
+    void closesConnectionOnMalformedMessage() throws Exception {
+        try (RawPeer peer = connectAsMember()) {
             peer.writeFrame(HexFormat.of().parseHex("01020304"));
             assertThat(peer.isClosedByPeer()).isTrue();
         }
         assertThat(node.statistics().malformedFrames()).isEqualTo(1);
-        assertThat(heard.messages).isEmpty();
+        assertThat(listener.messages).isEmpty();
     }
 
     @Test
-    void forgetsAFrameThatStopsHalfWay() throws Exception {
-        try (RawPeer peer = greeted()) {
+    void discardsIncompleteFrameWhenTheConnectionCloses() throws Exception {
+        try (RawPeer peer = connectAsMember()) {
             peer.write(HexFormat.of().parseHex("000000ff0102"));
         }
-        assertThat(heard.messages).isEmpty();
+        assertThat(listener.messages).isEmpty();
         assertThat(node.statistics().malformedFrames()).isZero();
     }
 
     @Test
     void readsAFrameThatComesByteByByte() throws Exception {
-        try (RawPeer peer = greeted()) {
+        try (RawPeer peer = connectAsMember()) {
             byte[] message = RawPeer.bytesOf(new Gossip.Ping(4, Epoch.FIRST, 0, List.of()));
             byte[] length = new byte[FrameReader.HEADER_BYTES];
             FrameReader.putLength(length, 0, message.length);
@@ -144,25 +146,25 @@ class HostilePeerTest {
             for (byte b : message) {
                 peer.write(new byte[] {b});
             }
-            assertThat(heard.next().message())
+            assertThat(listener.nextMessage().message())
                     .isEqualTo(new Gossip.Ping(4, Epoch.FIRST, 0, List.of()));
         }
     }
 
     @Test
-    void answersARequestThatItDoesNotKnow() throws Exception {
+    void rejectsUnknownRequestAsUnsupported() throws Exception {
         HostPort address = fixture.address(N2);
         try (ServerSocket server =
                         new ServerSocket(address.port(), 1, InetAddress.getByName(address.host()));
-                RawPeer peer = greeted();
-                RawPeer answers = new RawPeer(server.accept())) {
-            answers.welcome(fixture.settings(N2));
+                RawPeer peer = connectAsMember();
+                RawPeer replyConnection = new RawPeer(server.accept())) {
+            replyConnection.acceptHello(fixture.settings(N2));
 
             peer.writeFrame(
                     HexFormat.of()
                             .parseHex("7f" + "0000000000000105" + "0000000000000001" + "cafe"));
 
-            assertThat(answers.readFrame())
+            assertThat(replyConnection.readFrame())
                     .isEqualTo(
                             RawPeer.bytesOf(
                                     new PeerReply.Refused(
@@ -172,22 +174,22 @@ class HostilePeerTest {
     }
 
     @Test
-    void countsAReplyThatItDoesNotKnowAndGoesOn() throws Exception {
-        try (RawPeer peer = greeted()) {
+    void countsUnknownReplyAndKeepsTheConnection() throws Exception {
+        try (RawPeer peer = connectAsMember()) {
             peer.writeFrame(
                     HexFormat.of().parseHex("ff" + "0000000000000105" + "0000000000000001"));
             peer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(2, Epoch.FIRST, 0, List.of())));
-            assertThat(heard.next().message())
+            assertThat(listener.nextMessage().message())
                     .isEqualTo(new Gossip.Ping(2, Epoch.FIRST, 0, List.of()));
         }
         assertThat(node.statistics().unknownMessages()).isEqualTo(1);
     }
 
     @Test
-    void turnsAwayWhoComesWhenTooManyWaitForTheirHandshake() throws Exception {
+    void rejectsConnectionWhenTooManyHandshakesArePending() throws Exception {
         List<RawPeer> waiting = new ArrayList<>();
         try {
-            for (int i = 0; i < PeerServer.MAX_UNGREETED; i++) {
+            for (int i = 0; i < PeerServer.MAX_PENDING_HANDSHAKES; i++) {
                 waiting.add(new RawPeer(fixture.address(N1)));
             }
             try (RawPeer peer = new RawPeer(fixture.address(N1))) {
@@ -200,45 +202,45 @@ class HostilePeerTest {
         }
         assertThat(node.statistics().rejectedHandshakes())
                 .containsEntry(RejectionReason.OVERLOADED, 1L);
-        Fixture.until(this::isAccepted);
+        TransportFixture.awaitCondition(this::isAccepted);
     }
 
     /** A connection whose request waits for its answer. */
-    private RawPeer asking() throws Exception {
-        node.answerStrangersBy((_, _, answer) -> asked.add(answer));
-        RawPeer stranger = new RawPeer(fixture.address(N1));
-        stranger.write(NonMemberFrame.ask(new byte[] {1}).getBytes());
-        return stranger;
+    private RawPeer sendNonMemberRequest() throws Exception {
+        node.setNonMemberListener((_, _, responder) -> pendingResponders.add(responder));
+        RawPeer nonMember = new RawPeer(fixture.address(N1));
+        nonMember.write(NonMemberFrame.encodeRequest(new byte[] {1}).getBytes());
+        return nonMember;
     }
 
-    private void assertRejected(RawPeer stranger, RejectionReason reason) throws Exception {
-        byte[] answer = stranger.readFrame();
-        assertThat(NonMemberFrame.readReply(answer, 0, answer.length).rejection())
+    private void assertRejected(RawPeer nonMember, RejectionReason reason) throws Exception {
+        byte[] response = nonMember.readFrame();
+        assertThat(NonMemberFrame.readReply(response, 0, response.length).rejection())
                 .satisfies(rejection -> assertThat(rejection.reason()).isEqualTo(reason));
-        assertThat(stranger.isClosedByPeer()).isTrue();
+        assertThat(nonMember.isClosedByPeer()).isTrue();
         assertThat(node.statistics().rejectedHandshakes()).containsEntry(reason, 1L);
     }
 
     @Test
-    void takesOneRequestOnAConnectionAndNothingElse() throws Exception {
-        try (RawPeer stranger = asking()) {
-            Consumer<byte[]> answer = Recorder.await(asked);
-            stranger.write(NonMemberFrame.ask(new byte[] {2}).getBytes());
-            assertRejected(stranger, RejectionReason.MALFORMED);
-            answer.accept(new byte[1]);
+    void rejectsSecondNonMemberRequestOnOneConnection() throws Exception {
+        try (RawPeer nonMember = sendNonMemberRequest()) {
+            Consumer<byte[]> responder = RecordingPeerListener.await(pendingResponders);
+            nonMember.write(NonMemberFrame.encodeRequest(new byte[] {2}).getBytes());
+            assertRejected(nonMember, RejectionReason.MALFORMED);
+            responder.accept(new byte[1]);
         }
         assertThat(node.statistics().malformedFrames()).isEqualTo(1);
-        assertThat(asked).isEmpty();
+        assertThat(pendingResponders).isEmpty();
     }
 
     @Test
-    void takesNoMessageAfterARequestAndNoLongFrame() throws Exception {
-        for (String what : List.of("00000009" + "00".repeat(9), "00001001", "00000000")) {
+    void closesConnectionOnAnyFrameAfterANonMemberRequest() throws Exception {
+        for (String frameHex : List.of("00000009" + "00".repeat(9), "00001001", "00000000")) {
             long before = node.statistics().malformedFrames();
-            try (RawPeer stranger = asking()) {
-                Recorder.await(asked);
-                stranger.write(HexFormat.of().parseHex(what));
-                assertThat(stranger.isClosedByPeer()).isTrue();
+            try (RawPeer nonMember = sendNonMemberRequest()) {
+                RecordingPeerListener.await(pendingResponders);
+                nonMember.write(HexFormat.of().parseHex(frameHex));
+                assertThat(nonMember.isClosedByPeer()).isTrue();
             }
             assertThat(node.statistics().malformedFrames()).isEqualTo(before + 1);
         }
@@ -246,73 +248,73 @@ class HostilePeerTest {
     }
 
     @Test
-    void takesNoRequestWhoseLengthLies() throws Exception {
-        node.answerStrangersBy((_, _, answer) -> asked.add(answer));
-        try (RawPeer stranger = new RawPeer(fixture.address(N1))) {
-            stranger.writeFrame(
+    void rejectsNonMemberRequestWithWrongLength() throws Exception {
+        node.setNonMemberListener((_, _, responder) -> pendingResponders.add(responder));
+        try (RawPeer nonMember = new RawPeer(fixture.address(N1))) {
+            nonMember.writeFrame(
                     HexFormat.of().parseHex("436f7465" + "04" + "00010000" + "7f" + "01"));
-            assertRejected(stranger, RejectionReason.MALFORMED);
+            assertRejected(nonMember, RejectionReason.MALFORMED);
         }
-        assertThat(asked).isEmpty();
+        assertThat(pendingResponders).isEmpty();
     }
 
     @Test
-    void takesNoRequestInAnotherProtocol() throws Exception {
-        node.answerStrangersBy((_, _, answer) -> asked.add(answer));
-        try (RawPeer stranger = new RawPeer(fixture.address(N1))) {
-            stranger.writeFrame(HexFormat.of().parseHex("436f7465" + "04" + "00020000"));
-            assertRejected(stranger, RejectionReason.INCOMPATIBLE_VERSION);
+    void rejectsNonMemberRequestWithIncompatibleProtocol() throws Exception {
+        node.setNonMemberListener((_, _, responder) -> pendingResponders.add(responder));
+        try (RawPeer nonMember = new RawPeer(fixture.address(N1))) {
+            nonMember.writeFrame(HexFormat.of().parseHex("436f7465" + "04" + "00020000"));
+            assertRejected(nonMember, RejectionReason.INCOMPATIBLE_VERSION);
         }
-        assertThat(asked).isEmpty();
+        assertThat(pendingResponders).isEmpty();
     }
 
     @Test
-    void takesNoRequestAndNoSecondHelloFromAGreetedPeer() throws Exception {
-        node.answerStrangersBy((_, _, answer) -> asked.add(answer));
-        try (RawPeer peer = greeted()) {
-            peer.write(NonMemberFrame.ask(new byte[32]).getBytes());
+    void closesEstablishedConnectionOnAnotherHandshakeFrame() throws Exception {
+        node.setNonMemberListener((_, _, responder) -> pendingResponders.add(responder));
+        try (RawPeer peer = connectAsMember()) {
+            peer.write(NonMemberFrame.encodeRequest(new byte[32]).getBytes());
             assertThat(peer.isClosedByPeer()).isTrue();
         }
-        try (RawPeer peer = greeted()) {
+        try (RawPeer peer = connectAsMember()) {
             peer.write(RawPeer.handshake(fixture.settings(N2)).hello(0).getBytes());
             assertThat(peer.isClosedByPeer()).isTrue();
         }
         assertThat(node.statistics().malformedFrames()).isEqualTo(2);
         assertThat(node.statistics().unknownMessages()).isZero();
-        assertThat(asked).isEmpty();
+        assertThat(pendingResponders).isEmpty();
     }
 
     @Test
-    void requestsThatWaitKeepNoPeerFromItsHandshake() throws Exception {
-        List<RawPeer> strangers = new ArrayList<>();
+    void pendingNonMemberRequestsDoNotBlockPeerHandshakes() throws Exception {
+        List<RawPeer> nonMembers = new ArrayList<>();
         try {
-            for (int i = 0; i < NonMemberRequestCounter.MOST; i++) {
-                strangers.add(asking());
-                Recorder.await(asked);
+            for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
+                nonMembers.add(sendNonMemberRequest());
+                RecordingPeerListener.await(pendingResponders);
             }
-            greeted().close();
-            try (RawPeer more = asking()) {
-                assertRejected(more, RejectionReason.OVERLOADED);
+            connectAsMember().close();
+            try (RawPeer extra = sendNonMemberRequest()) {
+                assertRejected(extra, RejectionReason.OVERLOADED);
             }
         } finally {
-            for (RawPeer stranger : strangers) {
-                stranger.close();
+            for (RawPeer nonMember : nonMembers) {
+                nonMember.close();
             }
         }
     }
 
     private boolean isAccepted() throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
-            return peer.greet(fixture.settings(N2), fixture.settings(N1))
+            return peer.sendHello(fixture.settings(N2), fixture.settings(N1))
                     instanceof Handshake.Accepted;
-        } catch (IOException turnedAway) {
+        } catch (IOException rejected) {
             return false;
         }
     }
 
     @Test
-    void givesUpOnAPeerThatSaysNothing() throws Exception {
-        Fixture.await(node.abort());
+    void closesConnectionWhenTheHandshakeTimesOut() throws Exception {
+        TransportFixture.await(node.abort());
         PeerSettings.Limits limits =
                 new PeerSettings.Limits(
                         64 << 10,
@@ -322,8 +324,8 @@ class HostilePeerTest {
                         Duration.ofMillis(1),
                         Duration.ofMillis(50),
                         Duration.ofSeconds(10));
-        node = fixture.create(fixture.settings(Fixture.CLUSTER, N1, limits), 1);
-        fixture.start(node, heard);
+        node = fixture.create(fixture.settings(TransportFixture.CLUSTER, N1, limits), 1);
+        fixture.start(node, listener);
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             assertThat(peer.isClosedByPeer()).isTrue();
         }

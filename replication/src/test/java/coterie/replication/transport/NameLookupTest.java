@@ -22,22 +22,22 @@ class NameLookupTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final Context context = vertx.getOrCreateContext();
-    private final List<String> asked = new CopyOnWriteArrayList<>();
-    private final CompletableFuture<Boolean> slowEnds = new CompletableFuture<>();
-    private final NameLookup lookup = new NameLookup(this::fake);
+    private final List<String> resolvedNames = new CopyOnWriteArrayList<>();
+    private final CompletableFuture<Boolean> slowLookupGate = new CompletableFuture<>();
+    private final NameLookup lookup = new NameLookup(this::fakeResolve);
 
-    private InetAddress fake(String name) throws UnknownHostException {
-        asked.add(name);
+    private InetAddress fakeResolve(String name) throws UnknownHostException {
+        resolvedNames.add(name);
         if (name.equals("slow.test")) {
-            slowEnds.orTimeout(20, SECONDS).join();
+            slowLookupGate.orTimeout(20, SECONDS).join();
         } else if (name.equals("unknown.test")) {
             throw new UnknownHostException(name);
         }
         return InetAddress.ofLiteral("127.0.0.7");
     }
 
-    private Future<HostPort> resolve(String place) {
-        return lookup.resolve(HostPort.parse(place), context);
+    private Future<HostPort> resolve(String endpoint) {
+        return lookup.resolve(HostPort.parse(endpoint), context);
     }
 
     @AfterEach
@@ -52,27 +52,27 @@ class NameLookupTest {
         assertThat(resolve("fast.test:3").await()).hasToString("127.0.0.7:3");
         assertThat(first.isComplete()).isFalse();
 
-        slowEnds.complete(true);
+        slowLookupGate.complete(true);
 
         assertThat(first.await()).hasToString("127.0.0.7:1");
         assertThat(second.await()).hasToString("127.0.0.7:2");
-        assertThat(asked).containsExactlyInAnyOrder("slow.test", "fast.test");
+        assertThat(resolvedNames).containsExactlyInAnyOrder("slow.test", "fast.test");
     }
 
     @Test
-    void neitherAnAddressNorAFailureIsRemembered() {
+    void neitherResultsNorFailuresAreCached() {
         for (int i = 0; i < 2; i++) {
             resolve("fast.test:1").await();
             assertThatThrownBy(() -> resolve("unknown.test:1").await()).hasMessage("unknown.test");
         }
-        assertThat(asked).hasSize(4);
+        assertThat(resolvedNames).hasSize(4);
     }
 
     @Test
-    void anAddressNeedsNoLookup() {
-        for (String place : List.of("127.0.0.1:1", "[::1]:1", "[fe80::1%lo]:1")) {
-            assertThat(resolve(place).await()).hasToString(place);
+    void ipAddressNeedsNoLookup() {
+        for (String endpoint : List.of("127.0.0.1:1", "[::1]:1", "[fe80::1%lo]:1")) {
+            assertThat(resolve(endpoint).await()).hasToString(endpoint);
         }
-        assertThat(asked).isEmpty();
+        assertThat(resolvedNames).isEmpty();
     }
 }

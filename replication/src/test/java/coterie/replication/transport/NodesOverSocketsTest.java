@@ -1,8 +1,8 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
-import static coterie.replication.transport.Fixture.N3;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
+import static coterie.replication.transport.TransportFixture.N3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +16,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.NodeSettings;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -42,47 +42,47 @@ class NodesOverSocketsTest {
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
     private static final int KEYS = 200;
 
-    private final Fixture fixture = new Fixture();
+    private final TransportFixture fixture = new TransportFixture();
 
     @AfterEach
     void close() {
         fixture.close();
-        assertThat(fixture.broken).isEmpty();
+        assertThat(fixture.fatalErrors).isEmpty();
     }
 
-    private record Running(Node node, PeerTransport transport) {}
+    private record StartedNode(Node node, PeerTransport transport) {}
 
-    private Running start(NodeId self) throws Exception {
+    private StartedNode start(NodeId self) throws Exception {
         PeerTransport transport = fixture.create(fixture.settings(self), SHARDS);
-        List<ShardParts> parts = new ArrayList<>();
+        List<ShardDependencies> parts = new ArrayList<>();
         for (ShardLoop shard : transport.shards()) {
-            BlockingQueue<StorageEngine> made = new LinkedBlockingQueue<>();
-            shard.mailbox().post(() -> made.add(engine(shard)));
+            BlockingQueue<StorageEngine> engines = new LinkedBlockingQueue<>();
+            shard.mailbox().post(() -> engines.add(engine(shard)));
             parts.add(
-                    new ShardParts(
+                    new ShardDependencies(
                             shard.mailbox(),
                             shard.environment(),
-                            Recorder.await(made),
+                            RecordingPeerListener.await(engines),
                             event -> {}));
         }
         Node node = new Node(self, ClusterMetadata.initial(RING), NodeSettings.DEFAULT, parts);
         fixture.start(transport, node.peerListener());
         node.start();
-        return new Running(node, transport);
+        return new StartedNode(node, transport);
     }
 
     /** Starts all three and waits until each has found the others. */
-    private List<Running> startAll() throws Exception {
-        List<Running> nodes = List.of(start(N1), start(N2), start(N3));
-        for (Running node : nodes) {
+    private List<StartedNode> startAll() throws Exception {
+        List<StartedNode> nodes = List.of(start(N1), start(N2), start(N3));
+        for (StartedNode node : nodes) {
             awaitConnected(node, 2);
         }
         return nodes;
     }
 
-    private static void awaitConnected(Running node, int peers) throws Exception {
+    private static void awaitConnected(StartedNode node, int peers) throws Exception {
         // A peer that is connected but has answered no ping yet is stood in for by others.
-        Fixture.until(() ->
+        TransportFixture.awaitCondition(() ->
                 node.transport().peers().stream()
                                 .filter(PeerStatus::connected)
                                 .filter(peer -> node.node().isReachable(peer.id()))
@@ -95,9 +95,9 @@ class NodesOverSocketsTest {
                         new SimulatedDisk(),
                         RING.partitioner(),
                         StorageSettings.defaults(1),
-                        new SimulatedShard.World(
+                        new SimulatedShard.ShardEnvironment(
                                 shard.mailbox(),
-                                shard.environment()::after,
+                                shard.environment()::schedule,
                                 shard.environment()::nanos,
                                 () -> 0,
                                 () -> 100_000,
@@ -109,25 +109,27 @@ class NodesOverSocketsTest {
         return Key.of("cities", ("k" + number).getBytes(UTF_8));
     }
 
-    private static WriteOutcome put(Running at, int number, Integer n, ReplicaCount w)
+    private static WriteOutcome put(StartedNode coordinator, int number, Integer n, ReplicaCount w)
             throws Exception {
         BlockingQueue<WriteOutcome> outcomes = new LinkedBlockingQueue<>();
         Content content = new Content("text/plain", ("v" + number).getBytes(UTF_8));
-        at.node()
+        coordinator
+                .node()
                 .ordinaryKeys()
                 .put(
                         new PutRequest(key(number), content, null, n, w, null, TIMEOUT_NANOS),
                         outcomes::add);
-        return Recorder.await(outcomes);
+        return RecordingPeerListener.await(outcomes);
     }
 
-    private static void assertFound(Running at, int number, Integer n, ReplicaCount r)
+    private static void assertFound(StartedNode coordinator, int number, Integer n, ReplicaCount r)
             throws Exception {
         BlockingQueue<ReadOutcome> outcomes = new LinkedBlockingQueue<>();
-        at.node()
+        coordinator
+                .node()
                 .ordinaryKeys()
                 .get(new GetRequest(key(number), null, n, r, null, TIMEOUT_NANOS), outcomes::add);
-        assertThat(Recorder.await(outcomes))
+        assertThat(RecordingPeerListener.await(outcomes))
                 .isInstanceOfSatisfying(
                         ReadOutcome.Read.class,
                         read ->
@@ -141,15 +143,15 @@ class NodesOverSocketsTest {
     }
 
     @Test
-    void storeAndFindValuesAnywhere() throws Exception {
-        List<Running> nodes = startAll();
+    void valuesWrittenOnAnyNodeCanBeReadAndListed() throws Exception {
+        List<StartedNode> nodes = startAll();
         for (int i = 0; i < KEYS; i++) {
-            assertThat(put(nodes.get(i % 3), i, 3, ReplicaCount.Word.ALL))
+            assertThat(put(nodes.get(i % 3), i, 3, ReplicaCount.Symbolic.ALL))
                     .isInstanceOf(WriteOutcome.Written.class);
         }
         for (int i = 0; i < KEYS; i++) {
-            assertFound(nodes.get((i + 1) % 3), i, 3, ReplicaCount.Word.ONE);
-            assertFound(nodes.get((i + 2) % 3), i, 3, ReplicaCount.Word.ALL);
+            assertFound(nodes.get((i + 1) % 3), i, 3, ReplicaCount.Symbolic.ONE);
+            assertFound(nodes.get((i + 2) % 3), i, 3, ReplicaCount.Symbolic.ALL);
         }
         BlockingQueue<ListOutcome> listed = new LinkedBlockingQueue<>();
         nodes.getFirst()
@@ -158,43 +160,44 @@ class NodesOverSocketsTest {
                 .list(
                         new ListRequest("cities", new byte[0], null, 1_000, TIMEOUT_NANOS),
                         listed::add);
-        assertThat(Recorder.await(listed))
+        assertThat(RecordingPeerListener.await(listed))
                 .isInstanceOfSatisfying(
                         ListOutcome.Listed.class, page -> assertThat(page.keys()).hasSize(KEYS));
     }
 
     @Test
-    void forwardWritesToTheNodeThatHasTheKey() throws Exception {
-        List<Running> nodes = startAll();
+    void writesAreForwardedToTheKeysReplica() throws Exception {
+        List<StartedNode> nodes = startAll();
         for (int i = 0; i < KEYS; i++) {
-            assertThat(put(nodes.get(i % 3), i, 1, ReplicaCount.Word.ONE))
+            assertThat(put(nodes.get(i % 3), i, 1, ReplicaCount.Symbolic.ONE))
                     .isInstanceOf(WriteOutcome.Written.class);
-            assertFound(nodes.get((i + 1) % 3), i, 1, ReplicaCount.Word.ONE);
+            assertFound(nodes.get((i + 1) % 3), i, 1, ReplicaCount.Symbolic.ONE);
         }
     }
 
     @Test
-    void goOnWithoutOneOfThemAndTakeItBack() throws Exception {
-        List<Running> nodes = startAll();
-        Running one = nodes.get(0);
-        Running two = nodes.get(1);
-        assertThat(put(one, 0, 3, ReplicaCount.Word.ALL)).isInstanceOf(WriteOutcome.Written.class);
+    void clusterStaysAvailableWhileOneNodeCrashesAndRestarts() throws Exception {
+        List<StartedNode> nodes = startAll();
+        StartedNode n1 = nodes.get(0);
+        StartedNode n2 = nodes.get(1);
+        assertThat(put(n1, 0, 3, ReplicaCount.Symbolic.ALL))
+                .isInstanceOf(WriteOutcome.Written.class);
 
-        Fixture.await(nodes.get(2).transport().abort());
-        awaitConnected(one, 1);
-        awaitConnected(two, 1);
+        TransportFixture.await(nodes.get(2).transport().abort());
+        awaitConnected(n1, 1);
+        awaitConnected(n2, 1);
         for (int i = 1; i < 20; i++) {
-            assertThat(put(i % 2 == 0 ? one : two, i, 3, ReplicaCount.Word.QUORUM))
+            assertThat(put(i % 2 == 0 ? n1 : n2, i, 3, ReplicaCount.Symbolic.QUORUM))
                     .isInstanceOf(WriteOutcome.Written.class);
-            assertFound(i % 2 == 0 ? two : one, i, 3, ReplicaCount.Word.QUORUM);
+            assertFound(i % 2 == 0 ? n2 : n1, i, 3, ReplicaCount.Symbolic.QUORUM);
         }
 
-        Running again = start(N3);
-        for (Running node : List.of(one, two, again)) {
+        StartedNode restarted = start(N3);
+        for (StartedNode node : List.of(n1, n2, restarted)) {
             awaitConnected(node, 2);
         }
         for (int i = 0; i < 20; i++) {
-            assertFound(again, i, 3, ReplicaCount.Word.ALL);
+            assertFound(restarted, i, 3, ReplicaCount.Symbolic.ALL);
         }
     }
 }

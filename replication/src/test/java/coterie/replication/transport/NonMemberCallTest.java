@@ -1,6 +1,6 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
+import static coterie.replication.transport.TransportFixture.N1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,38 +26,40 @@ class NonMemberCallTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Vertx vertx = Vertx.vertx();
-    private final Fixture fixture = new Fixture();
-    private final BlockingQueue<Heard> heard = new LinkedBlockingQueue<>();
+    private final TransportFixture fixture = new TransportFixture();
+    private final BlockingQueue<ReceivedRequest> receivedRequests = new LinkedBlockingQueue<>();
 
-    private record Heard(String request, String remote, Consumer<byte[]> answer) {}
+    private record ReceivedRequest(String request, String remote, Consumer<byte[]> responder) {}
 
     @AfterEach
     void close() {
         fixture.close();
-        assertThat(fixture.broken).isEmpty();
-        Fixture.await(vertx.close());
+        assertThat(fixture.fatalErrors).isEmpty();
+        TransportFixture.await(vertx.close());
     }
 
-    private PeerTransport member(PeerSettings.Limits limits) {
-        PeerTransport member = fixture.create(fixture.settings(Fixture.CLUSTER, N1, limits), 1);
-        member.answerStrangersBy((request, remote, answer) ->
-                heard.add(new Heard(new String(request, UTF_8), remote, answer)));
-        fixture.start(member, new Recorder());
+    private PeerTransport startMember(PeerSettings.Limits limits) {
+        PeerTransport member =
+                fixture.create(fixture.settings(TransportFixture.CLUSTER, N1, limits), 1);
+        member.setNonMemberListener((request, remote, responder) ->
+                receivedRequests.add(
+                        new ReceivedRequest(new String(request, UTF_8), remote, responder)));
+        fixture.start(member, new RecordingPeerListener());
         return member;
     }
 
-    private Future<byte[]> ask(String request) {
-        return ask(request.getBytes(UTF_8), TIMEOUT);
+    private Future<byte[]> send(String request) {
+        return send(request.getBytes(UTF_8), TIMEOUT);
     }
 
-    private Future<byte[]> ask(byte[] request, Duration timeout) {
-        return NonMemberCall.ask(
+    private Future<byte[]> send(byte[] request, Duration timeout) {
+        return NonMemberCall.send(
                 vertx, PeerAuthenticator.NONE, fixture.address(N1), request, timeout);
     }
 
     private static NonMemberCall.Failure failureOf(Future<byte[]> call) {
         try {
-            Fixture.await(call);
+            TransportFixture.await(call);
         } catch (CompletionException failed) {
             if (failed.getCause() instanceof NonMemberCall.Failure failure) {
                 return failure;
@@ -66,107 +68,109 @@ class NonMemberCallTest {
         throw new AssertionError("it should fail as calls do, and is " + call);
     }
 
-    private static long refusals(PeerTransport member, RejectionReason reason) {
+    private static long rejections(PeerTransport member, RejectionReason reason) {
         return member.statistics().rejectedHandshakes().getOrDefault(reason, 0L);
     }
 
     @Test
-    void bringsARequestAndTakesTheAnswerBack() throws Exception {
-        PeerTransport member = member(Fixture.LIMITS);
-        Future<byte[]> call = ask("may I join?");
-        Heard request = Recorder.await(heard);
+    void deliversRequestAndReturnsResponse() throws Exception {
+        PeerTransport member = startMember(TransportFixture.LIMITS);
+        Future<byte[]> call = send("may I join?");
+        ReceivedRequest request = RecordingPeerListener.await(receivedRequests);
         assertThat(request.request()).isEqualTo("may I join?");
         assertThat(request.remote()).startsWith("127.0.0.1:");
-        request.answer().accept("yes".getBytes(UTF_8));
-        assertThat(Fixture.await(call)).asString(UTF_8).isEqualTo("yes");
+        request.responder().accept("yes".getBytes(UTF_8));
+        assertThat(TransportFixture.await(call)).asString(UTF_8).isEqualTo("yes");
         assertThat(member.statistics().malformedFrames()).isZero();
         assertThat(member.statistics().incomingConnections()).isZero();
     }
 
     @Test
-    void hasTheseBytes() throws Exception {
-        member(Fixture.LIMITS);
-        try (RawPeer stranger = new RawPeer(fixture.address(N1))) {
-            stranger.write(
+    void requestAndResponseHaveAStableEncoding() throws Exception {
+        startMember(TransportFixture.LIMITS);
+        try (RawPeer nonMember = new RawPeer(fixture.address(N1))) {
+            nonMember.write(
                     HexFormat.of()
                             .parseHex("0000000c" + "436f7465" + "04" + "00010000" + "02" + "6869"));
-            Heard request = Recorder.await(heard);
+            ReceivedRequest request = RecordingPeerListener.await(receivedRequests);
             assertThat(request.request()).isEqualTo("hi");
-            request.answer().accept("you".getBytes(UTF_8));
-            assertThat(stranger.readFrame())
+            request.responder().accept("you".getBytes(UTF_8));
+            assertThat(nonMember.readFrame())
                     .isEqualTo(
                             HexFormat.of()
                                     .parseHex("436f7465" + "05" + "00010000" + "03" + "796f75"));
-            assertThat(stranger.isClosedByPeer()).isTrue();
+            assertThat(nonMember.isClosedByPeer()).isTrue();
         }
     }
 
     @Test
-    void takesTheLongestRequestAndTheLongestAnswer() throws Exception {
-        member(Fixture.LIMITS);
+    void supportsMaximumSizeRequestAndResponse() throws Exception {
+        startMember(TransportFixture.LIMITS);
         byte[] request = new byte[NonMemberListener.MAX_REQUEST_BYTES];
-        byte[] answer = new byte[NonMemberListener.MAX_RESPONSE_BYTES];
-        for (int i = 0; i < answer.length; i++) {
-            answer[i] = (byte) (i * 31);
+        byte[] response = new byte[NonMemberListener.MAX_RESPONSE_BYTES];
+        for (int i = 0; i < response.length; i++) {
+            response[i] = (byte) (i * 31);
         }
-        Future<byte[]> call = ask(request, TIMEOUT);
-        Heard asked = Recorder.await(heard);
-        assertThat(asked.request()).hasSize(request.length);
-        asked.answer().accept(answer);
-        assertThat(Fixture.await(call)).isEqualTo(answer);
+        Future<byte[]> call = send(request, TIMEOUT);
+        ReceivedRequest received = RecordingPeerListener.await(receivedRequests);
+        assertThat(received.request()).hasSize(request.length);
+        received.responder().accept(response);
+        assertThat(TransportFixture.await(call)).isEqualTo(response);
     }
 
     @Test
-    void asksNothingThatIsTooLongAndWaitsAtLeastAMoment() {
+    void rejectsOversizedRequestAndZeroTimeout() {
         byte[] tooLong = new byte[NonMemberListener.MAX_REQUEST_BYTES + 1];
-        assertThatThrownBy(() -> ask(tooLong, TIMEOUT))
+        assertThatThrownBy(() -> send(tooLong, TIMEOUT))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("4080 are allowed");
-        assertThatThrownBy(() -> ask(new byte[1], Duration.ZERO))
+        assertThatThrownBy(() -> send(new byte[1], Duration.ZERO))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void saysThatNobodyIsThere() {
-        assertThat(failureOf(ask("hello?")))
+    void failsWhenTheMemberIsUnreachable() {
+        assertThat(failureOf(send("hello?")))
                 .hasMessageStartingWith(fixture.address(N1) + " cannot be reached: ")
                 .satisfies(failure -> assertThat(failure.rejection()).isNull());
     }
 
     @Test
-    void saysWhyItIsRejected() throws Exception {
-        PeerTransport member = fixture.start(fixture.settings(N1), new Recorder());
-        NonMemberCall.Failure failure = failureOf(ask("hello?"));
-        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_ANSWER);
+    void failureIncludesTheRejectionReason() throws Exception {
+        PeerTransport member = fixture.start(fixture.settings(N1), new RecordingPeerListener());
+        NonMemberCall.Failure failure = failureOf(send("hello?"));
+        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
         assertThat(failure)
                 .hasMessage(
                         fixture.address(N1)
                                 + " rejected the request (NO_ANSWER): this node does not accept join requests now");
-        assertThat(refusals(member, RejectionReason.NO_ANSWER)).isEqualTo(1);
+        assertThat(rejections(member, RejectionReason.NO_RESPONSE)).isEqualTo(1);
     }
 
     @Test
-    void isRejectedWhereTheAnswerWouldBeTooLong() throws Exception {
-        PeerTransport member = member(Fixture.LIMITS);
-        Future<byte[]> call = ask("all of it?");
-        Recorder.await(heard).answer().accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES + 1]);
+    void isRejectedWhenTheResponseIsTooLong() throws Exception {
+        PeerTransport member = startMember(TransportFixture.LIMITS);
+        Future<byte[]> call = send("all of it?");
+        RecordingPeerListener.await(receivedRequests)
+                .responder()
+                .accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES + 1]);
         NonMemberCall.Failure failure = failureOf(call);
-        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_ANSWER);
+        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
         assertThat(failure).hasMessageContaining("8388609 bytes, but at most 8388608 are allowed");
-        assertThat(refusals(member, RejectionReason.NO_ANSWER)).isEqualTo(1);
+        assertThat(rejections(member, RejectionReason.NO_RESPONSE)).isEqualTo(1);
     }
 
     @Test
-    void isRejectedWhenNoAnswerComesInTimeAndALaterOneIsThrownAway() throws Exception {
-        PeerTransport member = member(answeringWithin(Duration.ofMillis(1)));
-        Future<byte[]> call = ask("anybody?");
-        assertThat(failureOf(call).rejection()).isEqualTo(RejectionReason.NO_ANSWER);
-        Recorder.await(heard).answer().accept(new byte[1]);
-        assertThat(failureOf(ask("again?")).rejection()).isEqualTo(RejectionReason.NO_ANSWER);
-        assertThat(refusals(member, RejectionReason.NO_ANSWER)).isEqualTo(2);
+    void isRejectedWhenTheHandlerTimesOutAndLateResponseIsDiscarded() throws Exception {
+        PeerTransport member = startMember(limitsWithResponseTimeout(Duration.ofMillis(1)));
+        Future<byte[]> call = send("anybody?");
+        assertThat(failureOf(call).rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
+        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
+        assertThat(failureOf(send("again?")).rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
+        assertThat(rejections(member, RejectionReason.NO_RESPONSE)).isEqualTo(2);
     }
 
-    private static PeerSettings.Limits answeringWithin(Duration answer) {
+    private static PeerSettings.Limits limitsWithResponseTimeout(Duration timeout) {
         return new PeerSettings.Limits(
                 64 << 10,
                 1 << 20,
@@ -174,103 +178,111 @@ class NonMemberCallTest {
                 Duration.ofSeconds(10),
                 Duration.ofMillis(1),
                 Duration.ofMillis(50),
-                answer);
+                timeout);
     }
 
     @Test
-    void takesTheFirstAnswerOnly() throws Exception {
-        member(Fixture.LIMITS);
-        try (RawPeer stranger = RawPeer.withLittleRoom(fixture.address(N1))) {
-            stranger.write(NonMemberFrame.ask("which?".getBytes(UTF_8)).getBytes());
-            Heard request = Recorder.await(heard);
+    void onlyTheFirstResponseIsSent() throws Exception {
+        startMember(TransportFixture.LIMITS);
+        try (RawPeer nonMember = RawPeer.withSmallReceiveBuffer(fixture.address(N1))) {
+            nonMember.write(NonMemberFrame.encodeRequest("which?".getBytes(UTF_8)).getBytes());
+            ReceivedRequest request = RecordingPeerListener.await(receivedRequests);
             byte[] first = new byte[NonMemberListener.MAX_RESPONSE_BYTES];
-            request.answer().accept(first);
-            request.answer().accept("second".getBytes(UTF_8));
-            assertThat(stranger.readAll())
-                    .isEqualTo(NonMemberFrame.answer(ProtocolVersion.CURRENT, first).getBytes());
+            request.responder().accept(first);
+            request.responder().accept("second".getBytes(UTF_8));
+            assertThat(nonMember.readAll())
+                    .isEqualTo(
+                            NonMemberFrame.encodeResponse(ProtocolVersion.CURRENT, first)
+                                    .getBytes());
         }
     }
 
     @Test
-    void givesUpOnOneThatSaysNothing() throws Exception {
-        member(Fixture.LIMITS);
-        assertThat(failureOf(ask(new byte[1], Duration.ofMillis(20))))
+    void timesOutWhenTheMemberDoesNotRespond() throws Exception {
+        startMember(TransportFixture.LIMITS);
+        assertThat(failureOf(send(new byte[1], Duration.ofMillis(20))))
                 .hasMessage(fixture.address(N1) + " did not respond within 20 ms");
         // What is said to one who has hung up goes nowhere.
-        Recorder.await(heard).answer().accept(new byte[1]);
-        Future<byte[]> call = ask("still there?");
-        Recorder.await(heard).answer().accept(new byte[] {1});
-        assertThat(Fixture.await(call)).containsExactly(1);
+        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
+        Future<byte[]> call = send("still there?");
+        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[] {1});
+        assertThat(TransportFixture.await(call)).containsExactly(1);
     }
 
     @Test
-    void answersSoManyAtOnceAndNoMore() throws Exception {
-        PeerTransport member = member(Fixture.LIMITS);
+    void concurrentRequestsBeyondTheLimitAreRejected() throws Exception {
+        PeerTransport member = startMember(TransportFixture.LIMITS);
         List<Future<byte[]>> calls = new ArrayList<>();
-        List<Heard> requests = new ArrayList<>();
-        for (int i = 0; i < NonMemberRequestCounter.MOST; i++) {
-            calls.add(ask("question " + i));
-            requests.add(Recorder.await(heard));
+        List<ReceivedRequest> requests = new ArrayList<>();
+        for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
+            calls.add(send("question " + i));
+            requests.add(RecordingPeerListener.await(receivedRequests));
         }
-        assertThat(failureOf(ask("one more")).rejection()).isEqualTo(RejectionReason.OVERLOADED);
-        assertThat(refusals(member, RejectionReason.OVERLOADED)).isEqualTo(1);
-        requests.forEach(request -> request.answer().accept(request.request().getBytes(UTF_8)));
+        assertThat(failureOf(send("one more")).rejection()).isEqualTo(RejectionReason.OVERLOADED);
+        assertThat(rejections(member, RejectionReason.OVERLOADED)).isEqualTo(1);
+        requests.forEach(request -> request.responder().accept(request.request().getBytes(UTF_8)));
         for (int i = 0; i < calls.size(); i++) {
-            assertThat(Fixture.await(calls.get(i))).asString(UTF_8).isEqualTo("question " + i);
+            assertThat(TransportFixture.await(calls.get(i)))
+                    .asString(UTF_8)
+                    .isEqualTo("question " + i);
         }
         // The places are free again, those of the answered and those of whoever hung up.
-        for (int i = 0; i < NonMemberRequestCounter.MOST; i++) {
-            try (RawPeer hangsUp = new RawPeer(fixture.address(N1))) {
-                hangsUp.write(NonMemberFrame.ask(new byte[1]).getBytes());
-                Recorder.await(heard);
+        for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
+            try (RawPeer disconnectingCaller = new RawPeer(fixture.address(N1))) {
+                disconnectingCaller.write(NonMemberFrame.encodeRequest(new byte[1]).getBytes());
+                RecordingPeerListener.await(receivedRequests);
             }
         }
-        Fixture.until(this::isAnswered);
+        TransportFixture.awaitCondition(this::isRequestServed);
     }
 
-    private boolean isAnswered() throws Exception {
-        Future<byte[]> call = ask("free?");
-        Fixture.until(() -> call.isComplete() || !heard.isEmpty());
+    private boolean isRequestServed() throws Exception {
+        Future<byte[]> call = send("free?");
+        TransportFixture.awaitCondition(() -> call.isComplete() || !receivedRequests.isEmpty());
         if (call.isComplete()) {
             return false;
         }
-        Recorder.await(heard).answer().accept(new byte[1]);
-        return Fixture.await(call).length == 1;
+        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
+        return TransportFixture.await(call).length == 1;
     }
 
     @Test
-    void stopsWritingToOneThatDoesNotRead() throws Exception {
-        PeerTransport member = member(answeringWithin(Duration.ofMillis(200)));
-        try (RawPeer deaf = RawPeer.withLittleRoom(fixture.address(N1))) {
-            deaf.write(NonMemberFrame.ask(new byte[1]).getBytes());
-            Recorder.await(heard).answer().accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES]);
-            Fixture.until(() -> refusals(member, RejectionReason.NO_ANSWER) == 1);
-            assertThat(deaf.isClosedByPeer()).isTrue();
+    void memberDisconnectsCallerThatDoesNotReadItsResponse() throws Exception {
+        PeerTransport member = startMember(limitsWithResponseTimeout(Duration.ofMillis(200)));
+        try (RawPeer stalledCaller = RawPeer.withSmallReceiveBuffer(fixture.address(N1))) {
+            stalledCaller.write(NonMemberFrame.encodeRequest(new byte[1]).getBytes());
+            RecordingPeerListener.await(receivedRequests)
+                    .responder()
+                    .accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES]);
+            TransportFixture.awaitCondition(
+                    () -> rejections(member, RejectionReason.NO_RESPONSE) == 1);
+            assertThat(stalledCaller.isClosedByPeer()).isTrue();
         }
     }
 
     @Test
-    void tellsWhenAnAnswerMakesNoSense() throws Exception {
+    void failsOnMalformedResponse() throws Exception {
         // Another length than any answer's, no handshake, a welcome, a part, and another protocol.
-        assertThat(answeredWith("00800011")).hasMessageContaining("a frame of 8388625 bytes");
-        assertThat(answeredWith("00000004" + "48545450")).hasMessageContaining("magic number");
-        assertThat(answeredWith("0000000a" + "436f7465" + "02" + "00010000" + "00"))
+        assertThat(failureForResponse("00800011")).hasMessageContaining("a frame of 8388625 bytes");
+        assertThat(failureForResponse("00000004" + "48545450"))
+                .hasMessageContaining("magic number");
+        assertThat(failureForResponse("0000000a" + "436f7465" + "02" + "00010000" + "00"))
                 .hasMessageContaining("kind 2");
-        assertThat(answeredWith("0000000b" + "436f7465" + "05" + "00010000" + "7f" + "00"))
+        assertThat(failureForResponse("0000000b" + "436f7465" + "05" + "00010000" + "7f" + "00"))
                 .hasMessageContaining("did not respond like a Coterie node");
-        assertThat(answeredWith("0000000a" + "436f7465" + "05" + "00020000" + "00"))
+        assertThat(failureForResponse("0000000a" + "436f7465" + "05" + "00020000" + "00"))
                 .hasMessageContaining("protocol 2.0");
-        assertThat(answeredWith("000000ff" + "436f"))
+        assertThat(failureForResponse("000000ff" + "436f"))
                 .hasMessage(fixture.address(N1) + " closed the connection without a response");
     }
 
-    private NonMemberCall.Failure answeredWith(String hex) throws Exception {
+    private NonMemberCall.Failure failureForResponse(String hex) throws Exception {
         try (ServerSocket server =
                 new ServerSocket(
                         fixture.address(N1).port(),
                         1,
                         InetAddress.getByName(fixture.address(N1).host()))) {
-            Future<byte[]> call = ask("what?");
+            Future<byte[]> call = send("what?");
             try (RawPeer member = new RawPeer(server.accept())) {
                 member.readFrame();
                 member.write(HexFormat.of().parseHex(hex));

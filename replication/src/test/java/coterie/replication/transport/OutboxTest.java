@@ -1,7 +1,7 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Quorum;
@@ -33,7 +33,7 @@ class OutboxTest {
     private static final int PING_BYTES = 19;
     private static final int FRAMES = 1_000;
 
-    private static Message write(int bytes) {
+    private static Message writeRequestOfSize(int bytes) {
         Key key = Key.of("b", "k".getBytes(StandardCharsets.UTF_8));
         return new WriteRequest.ForwardWrite(
                 1,
@@ -41,26 +41,26 @@ class OutboxTest {
                 key,
                 null,
                 new Content("t", new byte[bytes]),
-                new QuorumSpec(1, ReplicaCount.Word.ONE, Quorum.Kind.STRICT),
+                new QuorumSpec(1, ReplicaCount.Symbolic.ONE, Quorum.Kind.STRICT),
                 1);
     }
 
     @Test
-    void holdsFramesUpToItsLimitAndNotOneMore() {
+    void queuesFramesExactlyUpToTheBacklogLimit() {
         Vertx vertx = Vertx.vertx();
         try {
             TransportCounters counters = new TransportCounters();
-            int frame = FrameReader.HEADER_BYTES + PING_BYTES;
+            int frameBytes = FrameReader.HEADER_BYTES + PING_BYTES;
             ShardLoop loop =
                     new ShardLoop(
                             vertx,
                             0,
-                            new Peers(settingsOfNoPort(), counters),
+                            new Peers(settingsWithoutPort(), counters),
                             failure -> assertThat(failure).isNull());
             PeerSettings.Limits limits =
                     new PeerSettings.Limits(
                             FrameReader.HANDSHAKE_LIMIT_BYTES,
-                            FRAMES * frame + frame - 1,
+                            FRAMES * frameBytes + frameBytes - 1,
                             Duration.ofSeconds(1),
                             Duration.ofSeconds(1),
                             Duration.ofSeconds(1),
@@ -70,7 +70,7 @@ class OutboxTest {
             for (int i = 0; i < FRAMES; i++) {
                 assertThat(outbox.isCongested())
                         .isEqualTo(
-                                (FRAMES + 1 - i) * frame - 1
+                                (FRAMES + 1 - i) * frameBytes - 1
                                         < FrameReader.HEADER_BYTES + limits.frameBytes());
                 assertThat(outbox.add(PING)).isTrue();
             }
@@ -78,18 +78,18 @@ class OutboxTest {
             outbox.clear();
             assertThat(outbox.add(PING)).isTrue();
         } finally {
-            Fixture.await(vertx.close());
+            TransportFixture.await(vertx.close());
         }
     }
 
     @Test
-    void aMessageTakesThePlaceOfTheNextHeartbeatAndOfNoLaterOne() throws Exception {
+    void messageSuppressesOnlyTheNextHeartbeat() throws Exception {
         Vertx vertx = Vertx.vertx();
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             TransportCounters counters = new TransportCounters();
-            Peers peers = new Peers(settingsOfNoPort(), counters);
+            Peers peers = new Peers(settingsWithoutPort(), counters);
             ShardLoop loop = new ShardLoop(vertx, 0, peers, fault -> assertThat(fault).isNull());
-            Outbox outbox = new Outbox(loop, Fixture.LIMITS, counters);
+            Outbox outbox = new Outbox(loop, TransportFixture.LIMITS, counters);
             loop.context()
                     .runOnContext(_ ->
                             vertx.createNetClient()
@@ -112,20 +112,20 @@ class OutboxTest {
                 assertThat(peer.readFrame()).containsExactly(Heartbeat.KIND);
             }
         } finally {
-            Fixture.await(vertx.close());
+            TransportFixture.await(vertx.close());
         }
     }
 
-    private static PeerSettings settingsOfNoPort() {
-        HostPort nowhere = new HostPort("127.0.0.1", 0);
+    private static PeerSettings settingsWithoutPort() {
+        HostPort unboundAddress = new HostPort("127.0.0.1", 0);
         return new PeerSettings(
-                Fixture.CLUSTER,
+                TransportFixture.CLUSTER,
                 N1,
-                nowhere,
-                nowhere,
-                nowhere,
-                Map.of(N1, nowhere),
-                Fixture.LIMITS);
+                unboundAddress,
+                unboundAddress,
+                unboundAddress,
+                Map.of(N1, unboundAddress),
+                TransportFixture.LIMITS);
     }
 
     /**
@@ -133,24 +133,24 @@ class OutboxTest {
      * has to wait.
      */
     @Test
-    void dropsWhatAPeerThatStopsReadingWouldPileUp() throws Exception {
-        try (Fixture fixture = new Fixture()) {
+    void dropsMessagesWhenThePeerStopsReading() throws Exception {
+        try (TransportFixture fixture = new TransportFixture()) {
             HostPort address = fixture.address(N2);
             try (ServerSocket server =
                     new ServerSocket(address.port(), 1, InetAddress.getByName(address.host()))) {
-                Recorder heard = new Recorder();
-                PeerTransport one = fixture.start(fixture.settings(N1), heard);
-                try (RawPeer stuck = new RawPeer(server.accept())) {
-                    stuck.welcome(fixture.settings(N2));
-                    heard.waitFor("connected n2");
+                RecordingPeerListener listener = new RecordingPeerListener();
+                PeerTransport n1 = fixture.start(fixture.settings(N1), listener);
+                try (RawPeer stalledPeer = new RawPeer(server.accept())) {
+                    stalledPeer.acceptHello(fixture.settings(N2));
+                    listener.waitFor("connected n2");
 
-                    ShardLoop shard = one.shards().getFirst();
-                    Message message = write(32 << 10);
-                    CompletableFuture<Void> full = new CompletableFuture<>();
-                    sendUntilDropped(one, shard, message, full);
-                    full.get(20, TimeUnit.SECONDS);
-                    assertThat(one.statistics().droppedSends()).isPositive();
-                    assertThat(one.statistics().outgoingConnections()).isEqualTo(1);
+                    ShardLoop shard = n1.shards().getFirst();
+                    Message message = writeRequestOfSize(32 << 10);
+                    CompletableFuture<Void> firstDrop = new CompletableFuture<>();
+                    sendUntilDropped(n1, shard, message, firstDrop);
+                    firstDrop.get(20, TimeUnit.SECONDS);
+                    assertThat(n1.statistics().droppedSends()).isPositive();
+                    assertThat(n1.statistics().outgoingConnections()).isEqualTo(1);
                 }
             }
         }
@@ -160,81 +160,87 @@ class OutboxTest {
             PeerTransport transport,
             ShardLoop shard,
             Message message,
-            CompletableFuture<Void> full) {
+            CompletableFuture<Void> firstDrop) {
         shard.mailbox()
                 .post(() -> {
                     shard.environment().send(N2, message);
                     if (transport.statistics().droppedSends() > 0) {
-                        full.complete(null);
+                        firstDrop.complete(null);
                     } else {
-                        sendUntilDropped(transport, shard, message, full);
+                        sendUntilDropped(transport, shard, message, firstDrop);
                     }
                 });
     }
 
     @Test
-    void keepsAFrameToItselfThatThePeerWouldNotTake() throws Exception {
-        try (Fixture fixture = new Fixture()) {
-            Recorder heard1 = new Recorder();
-            Recorder heard2 = new Recorder();
-            PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-            PeerTransport two = fixture.start(fixture.settings(N2), heard2);
-            heard1.waitFor("connected n2");
-            ShardLoop shard = one.shards().getFirst();
+    void dropsMessageThatExceedsThePeersFrameLimit() throws Exception {
+        try (TransportFixture fixture = new TransportFixture()) {
+            RecordingPeerListener listener1 = new RecordingPeerListener();
+            RecordingPeerListener listener2 = new RecordingPeerListener();
+            PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+            PeerTransport n2 = fixture.start(fixture.settings(N2), listener2);
+            listener1.waitFor("connected n2");
+            ShardLoop shard = n1.shards().getFirst();
             shard.mailbox()
                     .post(() -> {
-                        shard.environment().send(N2, write(Fixture.LIMITS.frameBytes()));
+                        shard.environment()
+                                .send(N2, writeRequestOfSize(TransportFixture.LIMITS.frameBytes()));
                         shard.environment().send(N2, PING);
                     });
-            assertThat(heard2.next().message()).isEqualTo(PING);
-            assertThat(one.statistics().droppedSends()).isEqualTo(1);
-            assertThat(two.statistics().malformedFrames()).isZero();
+            assertThat(listener2.nextMessage().message()).isEqualTo(PING);
+            assertThat(n1.statistics().droppedSends()).isEqualTo(1);
+            assertThat(n2.statistics().malformedFrames()).isZero();
         }
     }
 
     @Test
-    void framesArriveInTheirOrderWhetherTheyFitTheWindowOrWait() throws Exception {
-        try (Fixture fixture = new Fixture()) {
-            PeerSettings.Limits limits = PeerSettings.Limits.forValuesOf(1 << 20);
-            Recorder heard1 = new Recorder();
-            Recorder heard2 = new Recorder();
-            PeerTransport one =
-                    fixture.start(fixture.settings(Fixture.CLUSTER, N1, limits), heard1);
-            fixture.start(fixture.settings(Fixture.CLUSTER, N2, limits), heard2);
-            heard1.waitFor("connected n2");
-            ShardLoop shard = one.shards().getFirst();
+    void framesArriveInOrderWhetherOrNotTheyFitTheWindow() throws Exception {
+        try (TransportFixture fixture = new TransportFixture()) {
+            PeerSettings.Limits limits = PeerSettings.Limits.forMaxValueBytes(1 << 20);
+            RecordingPeerListener listener1 = new RecordingPeerListener();
+            RecordingPeerListener listener2 = new RecordingPeerListener();
+            PeerTransport n1 =
+                    fixture.start(
+                            fixture.settings(TransportFixture.CLUSTER, N1, limits), listener1);
+            fixture.start(fixture.settings(TransportFixture.CLUSTER, N2, limits), listener2);
+            listener1.waitFor("connected n2");
+            ShardLoop shard = n1.shards().getFirst();
             List<Message> messages =
-                    new Random(1).ints(40, 0, 21).mapToObj(bits -> write(1 << bits)).toList();
+                    new Random(1)
+                            .ints(40, 0, 21)
+                            .mapToObj(bits -> writeRequestOfSize(1 << bits))
+                            .toList();
 
             shard.execute(() -> messages.forEach(next -> shard.environment().send(N2, next)));
 
             for (Message message : messages) {
-                assertThat(heard2.next().message()).isEqualTo(message);
+                assertThat(listener2.nextMessage().message()).isEqualTo(message);
             }
         }
     }
 
     @Test
     void carriesAFrameThatIsLongerThanTheWindow() throws Exception {
-        try (Fixture fixture = new Fixture()) {
-            PeerSettings.Limits limits = PeerSettings.Limits.forValuesOf(1 << 20);
-            Recorder heard1 = new Recorder();
-            Recorder heard2 = new Recorder();
-            PeerTransport one =
-                    fixture.start(fixture.settings(Fixture.CLUSTER, N1, limits), heard1);
-            fixture.start(fixture.settings(Fixture.CLUSTER, N2, limits), heard2);
-            heard1.waitFor("connected n2");
-            Message large = write(10 << 20);
-            ShardLoop shard = one.shards().getFirst();
+        try (TransportFixture fixture = new TransportFixture()) {
+            PeerSettings.Limits limits = PeerSettings.Limits.forMaxValueBytes(1 << 20);
+            RecordingPeerListener listener1 = new RecordingPeerListener();
+            RecordingPeerListener listener2 = new RecordingPeerListener();
+            PeerTransport n1 =
+                    fixture.start(
+                            fixture.settings(TransportFixture.CLUSTER, N1, limits), listener1);
+            fixture.start(fixture.settings(TransportFixture.CLUSTER, N2, limits), listener2);
+            listener1.waitFor("connected n2");
+            Message large = writeRequestOfSize(10 << 20);
+            ShardLoop shard = n1.shards().getFirst();
             shard.mailbox()
                     .post(() -> {
                         shard.environment().send(N2, PING);
                         shard.environment().send(N2, large);
                         shard.environment().send(N2, PING);
                     });
-            assertThat(heard2.next().message()).isEqualTo(PING);
-            assertThat(heard2.next().message()).isEqualTo(large);
-            assertThat(heard2.next().message()).isEqualTo(PING);
+            assertThat(listener2.nextMessage().message()).isEqualTo(PING);
+            assertThat(listener2.nextMessage().message()).isEqualTo(large);
+            assertThat(listener2.nextMessage().message()).isEqualTo(PING);
         }
     }
 }

@@ -13,33 +13,34 @@ class OutgoingConnectionTest {
 
     /** A node that stops closes its client while attempts may still be queued on the loops. */
     @Test
-    void anAttemptAfterTheClientHasClosedFailsWithoutAnException() throws Exception {
+    void connectAttemptAfterNetClientIsClosedFailsWithoutThrowing() throws Exception {
         Vertx vertx = Vertx.vertx();
-        try (Fixture fixture = new Fixture()) {
-            vertx.exceptionHandler(fixture.broken::add);
-            PeerSettings settings = fixture.settings(Fixture.N1);
+        try (TransportFixture fixture = new TransportFixture()) {
+            vertx.exceptionHandler(fixture.fatalErrors::add);
+            PeerSettings settings = fixture.settings(TransportFixture.N1);
             TransportCounters counters = new TransportCounters();
             Peers peers = new Peers(settings, counters);
             Handshake handshake = new Handshake(settings, peers, 1, List::of, () -> Epoch.FIRST);
-            TransportParts parts =
-                    new TransportParts(
+            TransportContext context =
+                    new TransportContext(
                             settings.limits(),
                             peers,
                             handshake,
                             counters,
                             new RejectionLog(),
-                            settings.guard());
-            ShardLoop loop = new ShardLoop(vertx, 0, peers, fixture.broken::add);
-            Peer peer = requireNonNull(peers.get(Fixture.N2));
+                            settings.authenticator());
+            ShardLoop loop = new ShardLoop(vertx, 0, peers, fixture.fatalErrors::add);
+            Peer peer = requireNonNull(peers.get(TransportFixture.N2));
             NetClient client = vertx.createNetClient();
-            Fixture.await(client.close());
+            TransportFixture.await(client.close());
 
-            loop.execute(() -> new OutgoingConnection(loop, peer, parts, client).open());
+            loop.execute(() -> new OutgoingConnection(loop, peer, context, client).open());
 
-            Fixture.until(() -> peer.status().tried() || !fixture.broken.isEmpty());
-            assertThat(fixture.broken).isEmpty();
+            TransportFixture.awaitCondition(
+                    () -> peer.status().connectionAttempted() || !fixture.fatalErrors.isEmpty());
+            assertThat(fixture.fatalErrors).isEmpty();
         } finally {
-            Fixture.await(vertx.close());
+            TransportFixture.await(vertx.close());
         }
     }
 }

@@ -1,10 +1,10 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
 import static coterie.replication.transport.PeerAuthenticator.Rollout.ACCEPT;
 import static coterie.replication.transport.PeerAuthenticator.Rollout.PREFER;
 import static coterie.replication.transport.PeerAuthenticator.Rollout.REQUIRE;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,43 +24,55 @@ class PeerAuthenticatorTest {
     private static final String SECRET = "the first secret";
     private static final List<String> PROTOCOLS = List.of("TLSv1.3");
 
-    private static PeerAuthenticator secrets(Rollout rollout, String... secrets) {
+    private static PeerAuthenticator secretAuthenticator(Rollout rollout, String... secrets) {
         return new PeerAuthenticator(null, List.of(secrets), rollout);
     }
 
-    private static PeerAuthenticator tls(
-            Authority signer, Authority trusted, String name, Rollout rollout, String... secrets)
+    private static PeerAuthenticator tlsAuthenticator(
+            TestCertificateAuthority signer,
+            TestCertificateAuthority trusted,
+            String name,
+            Rollout rollout,
+            String... secrets)
             throws Exception {
         PeerAuthenticator.Tls tls =
                 PeerAuthenticator.Tls.of(
-                        signer.sign(name).toKeyManagerFactory(),
-                        trusted.own().toTrustManagerFactory(),
+                        signer.issueCertificate(name).toKeyManagerFactory(),
+                        trusted.root().toTrustManagerFactory(),
                         PROTOCOLS);
         return new PeerAuthenticator(() -> tls, List.of(secrets), rollout);
     }
 
-    private static void assertMeet(PeerAuthenticator first, PeerAuthenticator second)
+    private static void assertConnects(PeerAuthenticator first, PeerAuthenticator second)
             throws Exception {
-        try (Fixture fixture = new Fixture()) {
-            Recorder one = new Recorder();
-            PeerTransport n1 = fixture.start(fixture.settings(N1).with(first), one);
-            PeerTransport n2 = fixture.start(fixture.settings(N2).with(second), new Recorder());
-            Fixture.until(
+        try (TransportFixture fixture = new TransportFixture()) {
+            RecordingPeerListener listener = new RecordingPeerListener();
+            PeerTransport n1 =
+                    fixture.start(fixture.settings(N1).withAuthenticator(first), listener);
+            PeerTransport n2 =
+                    fixture.start(
+                            fixture.settings(N2).withAuthenticator(second),
+                            new RecordingPeerListener());
+            TransportFixture.awaitCondition(
                     () -> n1.peers().getFirst().connected() && n2.peers().getFirst().connected());
             ShardLoop loop = n2.shards().getFirst();
             loop.mailbox()
                     .post(() -> loop.environment().send(N1, new PeerReply.Stored(7, Epoch.FIRST)));
-            assertThat(one.next().message().id()).isEqualTo(7);
+            assertThat(listener.nextMessage().message().id()).isEqualTo(7);
         }
     }
 
     /** The first neither lets the second in nor speaks to it. */
     private static void assertRejects(PeerAuthenticator first, PeerAuthenticator second)
             throws Exception {
-        try (Fixture fixture = new Fixture()) {
-            PeerTransport n1 = fixture.start(fixture.settings(N1).with(first), new Recorder());
-            fixture.start(fixture.settings(N2).with(second), new Recorder());
-            Fixture.until(() ->
+        try (TransportFixture fixture = new TransportFixture()) {
+            PeerTransport n1 =
+                    fixture.start(
+                            fixture.settings(N1).withAuthenticator(first),
+                            new RecordingPeerListener());
+            fixture.start(
+                    fixture.settings(N2).withAuthenticator(second), new RecordingPeerListener());
+            TransportFixture.awaitCondition(() ->
                     n1.peers().getFirst().rejection() == RejectionReason.UNTRUSTED
                             && n1.statistics()
                                             .rejectedHandshakes()
@@ -72,78 +84,87 @@ class PeerAuthenticatorTest {
     }
 
     @Test
-    void aSecretKeepsOutWhoHasAnotherOrNone() throws Exception {
-        assertRejects(secrets(REQUIRE, SECRET), secrets(REQUIRE, "another"));
-        assertRejects(secrets(REQUIRE, SECRET), PeerAuthenticator.NONE);
+    void secretRejectsPeerWithDifferentOrNoSecret() throws Exception {
+        assertRejects(
+                secretAuthenticator(REQUIRE, SECRET), secretAuthenticator(REQUIRE, "another"));
+        assertRejects(secretAuthenticator(REQUIRE, SECRET), PeerAuthenticator.NONE);
     }
 
     @Test
-    void tlsKeepsOutAnotherAuthorityAnotherNameAndPlainText() throws Exception {
-        Authority ours = Authority.named("ours");
-        PeerAuthenticator guard = tls(ours, ours, "n1", REQUIRE, SECRET);
-        assertRejects(guard, tls(Authority.named("theirs"), ours, "n2", REQUIRE));
-        assertRejects(guard, tls(ours, ours, "n3", REQUIRE));
-        assertRejects(guard, secrets(REQUIRE, SECRET));
-        assertRejects(guard, PeerAuthenticator.NONE);
+    void tlsRejectsOtherCaWrongNameAndPlainText() throws Exception {
+        TestCertificateAuthority clusterCa = TestCertificateAuthority.named("ours");
+        PeerAuthenticator authenticator =
+                tlsAuthenticator(clusterCa, clusterCa, "n1", REQUIRE, SECRET);
+        assertRejects(
+                authenticator,
+                tlsAuthenticator(
+                        TestCertificateAuthority.named("theirs"), clusterCa, "n2", REQUIRE));
+        assertRejects(authenticator, tlsAuthenticator(clusterCa, clusterCa, "n3", REQUIRE));
+        assertRejects(authenticator, secretAuthenticator(REQUIRE, SECRET));
+        assertRejects(authenticator, PeerAuthenticator.NONE);
     }
 
     @Test
-    void aDnsNameOrAWildcardVouchesForTheIdsThatItsFirstLabelMatches() throws Exception {
-        Authority ours = Authority.named("ours");
-        PeerAuthenticator guard = tls(ours, ours, "N1.db.example", REQUIRE);
-        assertMeet(guard, tls(ours, ours, "*.db.example", REQUIRE));
-        assertMeet(guard, tls(ours, ours, "n*.db.example", REQUIRE));
+    void certificateIsValidForNodeIdsThatMatchItsFirstDnsLabel() throws Exception {
+        TestCertificateAuthority clusterCa = TestCertificateAuthority.named("ours");
+        PeerAuthenticator authenticator =
+                tlsAuthenticator(clusterCa, clusterCa, "N1.db.example", REQUIRE);
+        assertConnects(
+                authenticator, tlsAuthenticator(clusterCa, clusterCa, "*.db.example", REQUIRE));
+        assertConnects(
+                authenticator, tlsAuthenticator(clusterCa, clusterCa, "n*.db.example", REQUIRE));
         for (String other :
                 List.of("n20.db.example", "db.n2.example", "m*.db.example", "n2*2.example")) {
-            assertRejects(guard, tls(ours, ours, other, REQUIRE));
+            assertRejects(authenticator, tlsAuthenticator(clusterCa, clusterCa, other, REQUIRE));
         }
     }
 
     @Test
-    void nodesOneStepApartMeetAllTheWayFromNothingThroughTwoSecretsToTls() throws Exception {
-        Authority ours = Authority.named("ours");
-        List<PeerAuthenticator> behind = steps(ours, "n1");
-        List<PeerAuthenticator> ahead = steps(ours, "n2");
-        for (int step = 1; step < ahead.size(); step++) {
-            assertMeet(behind.get(step - 1), ahead.get(step));
+    void nodesAtAdjacentRolloutStepsCanAlwaysConnect() throws Exception {
+        TestCertificateAuthority clusterCa = TestCertificateAuthority.named("ours");
+        List<PeerAuthenticator> n1Steps = rolloutSteps(clusterCa, "n1");
+        List<PeerAuthenticator> n2Steps = rolloutSteps(clusterCa, "n2");
+        for (int step = 1; step < n2Steps.size(); step++) {
+            assertConnects(n1Steps.get(step - 1), n2Steps.get(step));
         }
     }
 
-    private static List<PeerAuthenticator> steps(Authority ours, String name) throws Exception {
+    private static List<PeerAuthenticator> rolloutSteps(
+            TestCertificateAuthority clusterCa, String name) throws Exception {
         return List.of(
                 PeerAuthenticator.NONE,
-                secrets(ACCEPT, SECRET),
-                secrets(PREFER, SECRET),
-                secrets(REQUIRE, SECRET),
-                secrets(REQUIRE, SECRET, "next"),
-                secrets(REQUIRE, "next", SECRET),
-                secrets(REQUIRE, "next"),
-                tls(ours, ours, name, ACCEPT, "next"),
-                tls(ours, ours, name, PREFER, "next"),
-                tls(ours, ours, name, REQUIRE));
+                secretAuthenticator(ACCEPT, SECRET),
+                secretAuthenticator(PREFER, SECRET),
+                secretAuthenticator(REQUIRE, SECRET),
+                secretAuthenticator(REQUIRE, SECRET, "next"),
+                secretAuthenticator(REQUIRE, "next", SECRET),
+                secretAuthenticator(REQUIRE, "next"),
+                tlsAuthenticator(clusterCa, clusterCa, name, ACCEPT, "next"),
+                tlsAuthenticator(clusterCa, clusterCa, name, PREFER, "next"),
+                tlsAuthenticator(clusterCa, clusterCa, name, REQUIRE));
     }
 
     @Test
-    void whatACallerSentHoldsNoSecretAndOpensNothingASecondTime() {
-        EmbeddedChannel caller = new EmbeddedChannel(SharedSecretHandshake.calling(SECRET));
+    void capturedHandshakeContainsNoSecretAndCannotBeReplayed() {
+        EmbeddedChannel caller = new EmbeddedChannel(SharedSecretHandshake.forCaller(SECRET));
         EmbeddedChannel listener =
-                new EmbeddedChannel(SharedSecretHandshake.listening(List.of(SECRET)));
-        ByteBuf heard = Unpooled.buffer();
+                new EmbeddedChannel(SharedSecretHandshake.forListener(List.of(SECRET)));
+        ByteBuf capturedTraffic = Unpooled.buffer();
         caller.writeOutbound(Unpooled.copiedBuffer("hello", UTF_8));
         for (ByteBuf sent = caller.readOutbound(); sent != null; sent = caller.readOutbound()) {
-            heard.writeBytes(sent.duplicate());
+            capturedTraffic.writeBytes(sent.duplicate());
             listener.writeInbound(sent);
-            if (listener.readOutbound() instanceof ByteBuf answer) {
-                caller.writeInbound(answer);
+            if (listener.readOutbound() instanceof ByteBuf response) {
+                caller.writeInbound(response);
             }
         }
-        EmbeddedChannel again =
-                new EmbeddedChannel(SharedSecretHandshake.listening(List.of(SECRET)));
+        EmbeddedChannel replayTarget =
+                new EmbeddedChannel(SharedSecretHandshake.forListener(List.of(SECRET)));
 
         assertThat(listener.<ByteBuf>readInbound().toString(UTF_8)).isEqualTo("hello");
-        assertThat(heard.toString(ISO_8859_1)).doesNotContain(SECRET);
-        assertThatThrownBy(() -> again.writeInbound(heard))
+        assertThat(capturedTraffic.toString(ISO_8859_1)).doesNotContain(SECRET);
+        assertThatThrownBy(() -> replayTarget.writeInbound(capturedTraffic))
                 .hasMessageContaining("same cluster secret");
-        assertThat(again.inboundMessages()).isEmpty();
+        assertThat(replayTarget.inboundMessages()).isEmpty();
     }
 }

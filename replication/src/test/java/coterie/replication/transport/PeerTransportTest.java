@@ -1,7 +1,7 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Test;
 
 class PeerTransportTest {
 
-    private final Fixture fixture = new Fixture();
-    private final Recorder heard1 = new Recorder();
-    private final Recorder heard2 = new Recorder();
+    private final TransportFixture fixture = new TransportFixture();
+    private final RecordingPeerListener listener1 = new RecordingPeerListener();
+    private final RecordingPeerListener listener2 = new RecordingPeerListener();
 
     @AfterEach
     void close() throws Exception {
         fixture.close();
-        assertThat(fixture.broken).isEmpty();
+        assertThat(fixture.fatalErrors).isEmpty();
     }
 
     private static Gossip ping(long id) {
@@ -53,9 +53,9 @@ class PeerTransportTest {
     }
 
     @Test
-    void carriesMessagesBothWaysUnderTheSendersName() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        PeerTransport two = fixture.start(fixture.settings(N2), heard2);
+    void deliversMessagesInBothDirectionsWithTheSenderId() throws Exception {
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        PeerTransport n2 = fixture.start(fixture.settings(N2), listener2);
         PeerRequest<?> read =
                 new PeerRequest.Read(
                         1,
@@ -65,58 +65,63 @@ class PeerTransportTest {
                         2,
                         false);
         PeerReply stored = new PeerReply.Stored(1, Epoch.FIRST);
-        heard1.waitFor("connected n2");
+        listener1.waitFor("connected n2");
 
-        send(one, N2, read);
-        assertThat(heard2.next()).isEqualTo(new Recorder.Received(N1, read));
-        heard2.waitFor("connected n1");
-        send(two, N1, stored);
-        assertThat(heard1.next()).isEqualTo(new Recorder.Received(N2, stored));
+        send(n1, N2, read);
+        assertThat(listener2.nextMessage()).isEqualTo(new RecordingPeerListener.Received(N1, read));
+        listener2.waitFor("connected n1");
+        send(n2, N1, stored);
+        assertThat(listener1.nextMessage())
+                .isEqualTo(new RecordingPeerListener.Received(N2, stored));
     }
 
     @Test
-    void keepsWhatIsSentWhileAConnectionIsOpened() throws Exception {
-        fixture.start(fixture.settings(N2), heard2);
-        PeerTransport one = fixture.start(fixture.settings(N1), 2, heard1);
-        ShardLoop second = one.shards().get(1);
+    void queuesMessagesWhileConnecting() throws Exception {
+        fixture.start(fixture.settings(N2), listener2);
+        PeerTransport n1 = fixture.start(fixture.settings(N1), 2, listener1);
+        ShardLoop secondShard = n1.shards().get(1);
 
-        second.mailbox().post(() -> second.environment().send(N2, ping(5)));
+        secondShard.mailbox().post(() -> secondShard.environment().send(N2, ping(5)));
 
-        assertThat(heard2.next().message()).isEqualTo(ping(5));
+        assertThat(listener2.nextMessage().message()).isEqualTo(ping(5));
     }
 
     @Test
-    void tellsTheNodeWhoCanBeReached() throws Exception {
-        PeerTransport two = fixture.start(fixture.settings(N2), heard2);
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        List<String> first = List.of(heard1.nextContact(), heard1.nextContact());
-        assertThat(first).containsExactlyInAnyOrder("connected n2", "disconnected n3");
-        assertThat(one.peers()).extracting(PeerStatus::tried).containsExactly(true, true);
-        assertThat(one.peers()).extracting(PeerStatus::connected).containsExactly(true, false);
-        assertThat(one.peers())
+    void reportsWhichPeersAreReachable() throws Exception {
+        PeerTransport n2 = fixture.start(fixture.settings(N2), listener2);
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        List<String> firstEvents =
+                List.of(listener1.nextConnectionEvent(), listener1.nextConnectionEvent());
+        assertThat(firstEvents).containsExactlyInAnyOrder("connected n2", "disconnected n3");
+        assertThat(n1.peers())
+                .extracting(PeerStatus::connectionAttempted)
+                .containsExactly(true, true);
+        assertThat(n1.peers()).extracting(PeerStatus::connected).containsExactly(true, false);
+        assertThat(n1.peers())
                 .extracting(PeerStatus::acceptedVersion)
                 .containsExactly(ClusterVersion.LATEST, ClusterVersion.V0_1);
-        assertThat(one.peers().getFirst().httpAddress()).isEqualTo(new HostPort("127.0.0.1", 8000));
-        assertThat(one.peers().getFirst().incarnations()).containsExactly(7L, 8L);
+        assertThat(n1.peers().getFirst().httpAddress()).isEqualTo(new HostPort("127.0.0.1", 8000));
+        assertThat(n1.peers().getFirst().incarnations()).containsExactly(7L, 8L);
 
-        two.abort();
-        assertThat(heard1.nextContact()).isEqualTo("disconnected n2");
-        assertThat(one.statistics().outgoingConnections()).isZero();
+        n2.abort();
+        assertThat(listener1.nextConnectionEvent()).isEqualTo("disconnected n2");
+        assertThat(n1.statistics().outgoingConnections()).isZero();
     }
 
     @Test
-    void findsAPeerAgainThatWasRestarted() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        PeerTransport two = fixture.start(fixture.settings(N2), heard2);
-        heard1.waitFor("connected n2");
-        Fixture.await(two.close());
-        assertThat(heard1.nextContact()).isEqualTo("disconnected n2");
+    void reconnectsToARestartedPeer() throws Exception {
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        PeerTransport n2 = fixture.start(fixture.settings(N2), listener2);
+        listener1.waitFor("connected n2");
+        TransportFixture.await(n2.close());
+        assertThat(listener1.nextConnectionEvent()).isEqualTo("disconnected n2");
 
-        Recorder again = new Recorder();
-        fixture.start(fixture.settings(N2), again);
-        heard1.waitFor("connected n2");
-        send(one, N2, ping(9));
-        assertThat(again.next()).isEqualTo(new Recorder.Received(N1, ping(9)));
+        RecordingPeerListener restartedListener = new RecordingPeerListener();
+        fixture.start(fixture.settings(N2), restartedListener);
+        listener1.waitFor("connected n2");
+        send(n1, N2, ping(9));
+        assertThat(restartedListener.nextMessage())
+                .isEqualTo(new RecordingPeerListener.Received(N1, ping(9)));
     }
 
     /**
@@ -124,67 +129,72 @@ class PeerTransportTest {
      * fits.
      */
     @Test
-    void connectsShardsOfOneNumber() throws Exception {
-        PeerTransport one = fixture.create(fixture.settings(N1), 2);
-        PeerTransport two = fixture.create(fixture.settings(N2), 2);
+    void connectsShardsWithTheSameIndex() throws Exception {
+        PeerTransport n1 = fixture.create(fixture.settings(N1), 2);
+        PeerTransport n2 = fixture.create(fixture.settings(N2), 2);
         BlockingQueue<List<Object>> threads = new LinkedBlockingQueue<>();
-        Recorder noting =
-                new Recorder() {
+        RecordingPeerListener threadRecorder =
+                new RecordingPeerListener() {
                     @Override
-                    public void received(NodeId from, Message message) {
+                    public void onMessage(NodeId from, Message message) {
                         threads.add(List.of(message.id(), Thread.currentThread()));
                     }
                 };
-        fixture.start(two, noting);
+        fixture.start(n2, threadRecorder);
         new RawPeer(fixture.address(N2)).close();
-        fixture.start(one, heard1);
-        for (ShardLoop shard : one.shards()) {
+        fixture.start(n1, listener1);
+        for (ShardLoop shard : n1.shards()) {
             shard.mailbox().post(() -> shard.environment().send(N2, ping(shard.index())));
         }
-        List<List<Object>> arrived = List.of(Recorder.await(threads), Recorder.await(threads));
-        List<List<Object>> wanted = new ArrayList<>();
-        for (ShardLoop shard : two.shards()) {
+        List<List<Object>> arrived =
+                List.of(RecordingPeerListener.await(threads), RecordingPeerListener.await(threads));
+        List<List<Object>> expected = new ArrayList<>();
+        for (ShardLoop shard : n2.shards()) {
             BlockingQueue<Thread> thread = new LinkedBlockingQueue<>();
             shard.mailbox().post(() -> thread.add(Thread.currentThread()));
-            wanted.add(List.of((long) shard.index(), Recorder.await(thread)));
+            expected.add(List.of((long) shard.index(), RecordingPeerListener.await(thread)));
         }
-        assertThat(arrived).containsExactlyInAnyOrderElementsOf(wanted);
+        assertThat(arrived).containsExactlyInAnyOrderElementsOf(expected);
     }
 
     @Test
-    void givesUpAConnectionOnWhichNothingComesBack() throws Exception {
+    void closesOutgoingConnectionAfterMissedHeartbeats() throws Exception {
         HostPort address = fixture.address(N2);
         try (ServerSocket server =
                 new ServerSocket(address.port(), 1, InetAddress.getByName(address.host()))) {
-            fixture.start(fixture.settings(Fixture.CLUSTER, N1, impatient()), heard1);
-            try (RawPeer mute = new RawPeer(server.accept())) {
-                mute.welcome(fixture.settings(N2));
-                heard1.waitFor("connected n2");
-                for (int i = 0; i < Heartbeat.MISSED; i++) {
-                    assertThat(mute.readFrame()).containsExactly(Heartbeat.KIND);
+            fixture.start(
+                    fixture.settings(TransportFixture.CLUSTER, N1, limitsWithFastHeartbeat()),
+                    listener1);
+            try (RawPeer silentPeer = new RawPeer(server.accept())) {
+                silentPeer.acceptHello(fixture.settings(N2));
+                listener1.waitFor("connected n2");
+                for (int i = 0; i < Heartbeat.MAX_SILENT_INTERVALS; i++) {
+                    assertThat(silentPeer.readFrame()).containsExactly(Heartbeat.KIND);
                 }
-                heard1.waitFor("disconnected n2");
-                assertThat(mute.isClosedByPeer()).isTrue();
+                listener1.waitFor("disconnected n2");
+                assertThat(silentPeer.isClosedByPeer()).isTrue();
             }
         }
     }
 
     @Test
-    void closesAConnectionOnWhichNothingComes() throws Exception {
-        PeerTransport one =
-                fixture.start(fixture.settings(Fixture.CLUSTER, N1, impatient()), heard1);
-        try (RawPeer mute = new RawPeer(fixture.address(N1))) {
-            mute.greet(fixture.settings(N2), fixture.settings(N1));
-            for (int i = 0; i < Heartbeat.MISSED; i++) {
-                assertThat(mute.readFrame()).containsExactly(Heartbeat.KIND);
+    void closesIncomingConnectionAfterMissedHeartbeats() throws Exception {
+        PeerTransport n1 =
+                fixture.start(
+                        fixture.settings(TransportFixture.CLUSTER, N1, limitsWithFastHeartbeat()),
+                        listener1);
+        try (RawPeer silentPeer = new RawPeer(fixture.address(N1))) {
+            silentPeer.sendHello(fixture.settings(N2), fixture.settings(N1));
+            for (int i = 0; i < Heartbeat.MAX_SILENT_INTERVALS; i++) {
+                assertThat(silentPeer.readFrame()).containsExactly(Heartbeat.KIND);
             }
-            assertThat(mute.isClosedByPeer()).isTrue();
+            assertThat(silentPeer.isClosedByPeer()).isTrue();
         }
-        assertThat(one.statistics().malformedFrames()).isZero();
-        assertThat(one.statistics().framesIn()).isZero();
+        assertThat(n1.statistics().malformedFrames()).isZero();
+        assertThat(n1.statistics().framesIn()).isZero();
     }
 
-    private static PeerSettings.Limits impatient() {
+    private static PeerSettings.Limits limitsWithFastHeartbeat() {
         return new PeerSettings.Limits(
                 64 << 10,
                 1 << 20,
@@ -196,34 +206,34 @@ class PeerTransportTest {
     }
 
     @Test
-    void writesWhatWaitsBeforeItCloses() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        fixture.start(fixture.settings(N2), heard2);
-        heard1.waitFor("connected n2");
+    void flushesQueuedMessagesBeforeClosing() throws Exception {
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        fixture.start(fixture.settings(N2), listener2);
+        listener1.waitFor("connected n2");
 
-        ShardLoop shard = one.shards().getFirst();
+        ShardLoop shard = n1.shards().getFirst();
         CountDownLatch sent = new CountDownLatch(1);
         shard.mailbox()
                 .post(() -> {
                     shard.environment().send(N2, ping(1));
-                    one.close();
+                    n1.close();
                     sent.countDown();
                 });
         assertThat(sent.await(20, TimeUnit.SECONDS)).isTrue();
-        assertThat(heard2.next().message()).isEqualTo(ping(1));
+        assertThat(listener2.nextMessage().message()).isEqualTo(ping(1));
     }
 
     @Test
     void runsNothingAfterAnAbort() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
         List<String> ran = new ArrayList<>();
-        ShardLoop shard = one.shards().getFirst();
+        ShardLoop shard = n1.shards().getFirst();
         CountDownLatch done = new CountDownLatch(1);
         shard.mailbox()
                 .post(() -> {
-                    shard.environment().after(0, () -> ran.add("timer"));
+                    shard.environment().schedule(0, () -> ran.add("timer"));
                     shard.mailbox().post(() -> ran.add("task"));
-                    one.abort();
+                    n1.abort();
                     shard.context()
                             .runOnContext(_ -> shard.context().runOnContext(_ -> done.countDown()));
                 });
@@ -232,72 +242,73 @@ class PeerTransportTest {
     }
 
     @Test
-    void bringsAMessageToTheNodeItselfOnALaterTurn() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        ShardLoop shard = one.shards().getFirst();
-        List<Integer> before = new ArrayList<>();
+    void deliversMessageToSelfAsynchronously() throws Exception {
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        ShardLoop shard = n1.shards().getFirst();
+        List<Integer> receivedDuringSend = new ArrayList<>();
         CountDownLatch sent = new CountDownLatch(1);
         shard.mailbox()
                 .post(() -> {
                     shard.environment().send(N1, ping(3));
-                    before.add(heard1.messages.size());
+                    receivedDuringSend.add(listener1.messages.size());
                     sent.countDown();
                 });
         assertThat(sent.await(20, TimeUnit.SECONDS)).isTrue();
-        assertThat(before).containsExactly(0);
-        assertThat(heard1.next()).isEqualTo(new Recorder.Received(N1, ping(3)));
+        assertThat(receivedDuringSend).containsExactly(0);
+        assertThat(listener1.nextMessage())
+                .isEqualTo(new RecordingPeerListener.Received(N1, ping(3)));
     }
 
     @Test
-    void writesOnceWhatOneTurnSends() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        fixture.start(fixture.settings(N2), heard2);
-        heard1.waitFor("connected n2");
+    void batchesMessagesOfOneTaskIntoOneWrite() throws Exception {
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        fixture.start(fixture.settings(N2), listener2);
+        listener1.waitFor("connected n2");
         Message[] messages = new Message[1_000];
         for (int i = 0; i < messages.length; i++) {
             messages[i] = ping(i);
         }
-        send(one, N2, messages);
+        send(n1, N2, messages);
         for (Message message : messages) {
-            assertThat(heard2.next().message()).isEqualTo(message);
+            assertThat(listener2.nextMessage().message()).isEqualTo(message);
         }
-        assertThat(one.statistics().framesOut()).isEqualTo(1_000);
-        assertThat(one.statistics().writes()).isEqualTo(1);
+        assertThat(n1.statistics().framesOut()).isEqualTo(1_000);
+        assertThat(n1.statistics().writes()).isEqualTo(1);
     }
 
     @Test
-    void dropsWhatIsForNobody() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        send(one, new NodeId("stranger"), ping(1));
-        send(one, N1, ping(2));
-        assertThat(heard1.next().message()).isEqualTo(ping(2));
-        assertThat(one.statistics().droppedSends()).isEqualTo(1);
+    void dropsMessageToAnUnknownNode() throws Exception {
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        send(n1, new NodeId("stranger"), ping(1));
+        send(n1, N1, ping(2));
+        assertThat(listener1.nextMessage().message()).isEqualTo(ping(2));
+        assertThat(n1.statistics().droppedSends()).isEqualTo(1);
     }
 
     @Test
-    void tellsOfATaskThatThrows() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
+    void reportsTaskExceptionAsFatalError() throws Exception {
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
         IllegalStateException bug = new IllegalStateException("a bug");
-        one.shards()
+        n1.shards()
                 .getFirst()
                 .mailbox()
                 .post(() -> {
                     throw bug;
                 });
-        assertThat(Recorder.await(fixture.broken)).isSameAs(bug);
+        assertThat(RecordingPeerListener.await(fixture.fatalErrors)).isSameAs(bug);
     }
 
     @Test
     void cancelsATimer() throws Exception {
-        PeerTransport one = fixture.start(fixture.settings(N1), heard1);
-        ShardLoop shard = one.shards().getFirst();
+        PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
+        ShardLoop shard = n1.shards().getFirst();
         List<String> fired = new ArrayList<>();
         CountDownLatch done = new CountDownLatch(1);
         shard.mailbox()
                 .post(() -> {
-                    var first = shard.environment().after(1_000_000, () -> fired.add("first"));
-                    shard.environment().after(2_000_000, () -> fired.add("second"));
-                    shard.environment().after(3_000_000, done::countDown);
+                    var first = shard.environment().schedule(1_000_000, () -> fired.add("first"));
+                    shard.environment().schedule(2_000_000, () -> fired.add("second"));
+                    shard.environment().schedule(3_000_000, done::countDown);
                     first.cancel();
                 });
         assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();

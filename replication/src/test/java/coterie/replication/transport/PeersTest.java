@@ -1,8 +1,8 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
-import static coterie.replication.transport.Fixture.N3;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
+import static coterie.replication.transport.TransportFixture.N3;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.HostPort;
@@ -21,22 +21,22 @@ class PeersTest {
     private static final Map<NodeId, HostPort> MEMBERS =
             Map.of(N1, new HostPort("h", 1), N2, new HostPort("h", 2), N3, new HostPort("h", 3));
 
-    private final Recorder heard = new Recorder();
+    private final RecordingPeerListener listener = new RecordingPeerListener();
     private final Peers peers =
             new Peers(
                     new PeerSettings(
-                            Fixture.CLUSTER,
+                            TransportFixture.CLUSTER,
                             N1,
                             new HostPort("h", 1),
                             new HostPort("h", 1),
                             new HostPort("h", 9),
                             MEMBERS,
-                            Fixture.LIMITS),
+                            TransportFixture.LIMITS),
                     new TransportCounters());
 
     private static final Greeting GREETING =
             new Greeting(
-                    Fixture.CLUSTER,
+                    TransportFixture.CLUSTER,
                     N2,
                     0,
                     1,
@@ -52,71 +52,75 @@ class PeersTest {
     }
 
     @Test
-    void oneThatWentIsReportedOnceAndSaysNothingMore() throws Exception {
-        peers.listen(heard);
-        Peer two = peer(N2);
-        two.onSignOfLife(() -> heard.connected(new NodeId("retried")));
-        peers.membersAre(Map.of(), Set.of(N2));
-        assertThat(heard.nextContact()).isEqualTo("disconnected n2");
-        assertThat(heard.nextContact()).isEqualTo("disconnected n3");
+    void removedPeerIsReportedDisconnectedOnceAndCausesNoFurtherEvents() throws Exception {
+        peers.setListener(listener);
+        Peer n2 = peer(N2);
+        n2.addRetryTask(() -> listener.onConnected(new NodeId("retried")));
+        peers.setMembers(Map.of(), Set.of(N2));
+        assertThat(listener.nextConnectionEvent()).isEqualTo("disconnected n2");
+        assertThat(listener.nextConnectionEvent()).isEqualTo("disconnected n3");
 
-        two.connected(GREETING);
-        two.lost();
-        two.failed(
-                two.address(), new Handshake.RefusedByPeer(RejectionReason.FORMER_MEMBER, "you"));
-        two.signOfLife();
-        two.received(new Gossip.Ping(1, Epoch.FIRST, 0, List.of()));
-        peers.connected(N1);
+        n2.onOutgoingOpened(GREETING);
+        n2.onOutgoingClosed();
+        n2.onConnectFailed(
+                n2.address(), new Handshake.RejectedByPeer(RejectionReason.FORMER_MEMBER, "you"));
+        n2.retryConnections();
+        n2.onMessage(new Gossip.Ping(1, Epoch.FIRST, 0, List.of()));
+        peers.notifyConnected(N1);
 
-        assertThat(heard.nextContact()).isEqualTo("connected n1");
-        assertThat(heard.messages).isEmpty();
+        assertThat(listener.nextConnectionEvent()).isEqualTo("connected n1");
+        assertThat(listener.messages).isEmpty();
         assertThat(peers.get(N2)).isNull();
-        assertThat(peers.isFormer(N2)).isTrue();
-        assertThat(peers.isFormer(N3)).isFalse();
+        assertThat(peers.isFormerMember(N2)).isTrue();
+        assertThat(peers.isFormerMember(N3)).isFalse();
     }
 
     @Test
-    void allThatIsSaidOfAnOldAddressComesBeforeTheNew() throws Exception {
-        peers.listen(heard);
+    void eventsOfTheOldAddressPrecedeThoseOfTheNewAddress() throws Exception {
+        peers.setListener(listener);
         Peer old = peer(N2);
-        old.connected(GREETING);
-        peers.membersAre(Map.of(N2, new HostPort("h", 22), N3, new HostPort("h", 3)), Set.of());
+        old.onOutgoingOpened(GREETING);
+        peers.setMembers(Map.of(N2, new HostPort("h", 22), N3, new HostPort("h", 3)), Set.of());
         Peer moved = peer(N2);
-        moved.connected(GREETING);
-        old.lost();
-        peers.connected(N1);
-        assertThat(List.of(heard.nextContact(), heard.nextContact(), heard.nextContact()))
+        moved.onOutgoingOpened(GREETING);
+        old.onOutgoingClosed();
+        peers.notifyConnected(N1);
+        assertThat(
+                        List.of(
+                                listener.nextConnectionEvent(),
+                                listener.nextConnectionEvent(),
+                                listener.nextConnectionEvent()))
                 .containsExactly("connected n2", "disconnected n2", "connected n2");
-        assertThat(heard.nextContact()).isEqualTo("connected n1");
+        assertThat(listener.nextConnectionEvent()).isEqualTo("connected n1");
         assertThat(peers.all()).extracting(Peer::id).containsExactly(N2, N3);
     }
 
     /** A machine gets another address, and says so before the members have agreed on it. */
     @Test
-    void oneThatWasFoundElsewhereIsTheSameOnceThatIsAgreedOn() {
-        Peer two = peer(N2);
-        HostPort before = two.address();
-        HostPort elsewhere = new HostPort("h", 22);
+    void peerIsKeptWhenMetadataConfirmsItsAlternateAddress() {
+        Peer n2 = peer(N2);
+        HostPort oldAddress = n2.address();
+        HostPort newAddress = new HostPort("h", 22);
 
-        two.mayBeAt(elsewhere, true);
-        assertThat(two.address()).isEqualTo(elsewhere);
-        two.failed(elsewhere, null);
-        assertThat(two.address()).as("in turns").isEqualTo(before);
-        two.failed(before, null);
-        two.connected(GREETING);
-        peers.membersAre(Map.of(N2, elsewhere, N3, new HostPort("h", 3)), Set.of());
+        n2.setAlternateAddress(newAddress, true);
+        assertThat(n2.address()).isEqualTo(newAddress);
+        n2.onConnectFailed(newAddress, null);
+        assertThat(n2.address()).as("in turns").isEqualTo(oldAddress);
+        n2.onConnectFailed(oldAddress, null);
+        n2.onOutgoingOpened(GREETING);
+        peers.setMembers(Map.of(N2, newAddress, N3, new HostPort("h", 3)), Set.of());
 
-        assertThat(peers.get(N2)).isSameAs(two);
-        assertThat(two.address()).isEqualTo(elsewhere);
+        assertThat(peers.get(N2)).isSameAs(n2);
+        assertThat(n2.address()).isEqualTo(newAddress);
     }
 
     @Test
-    void oneThatStaysIsTheSame() {
-        Peer three = peer(N3);
-        peers.membersAre(MEMBERS, Set.of());
-        assertThat(peers.get(N3)).isSameAs(three);
-        peers.membersAre(Map.of(), Set.of(N3));
-        peers.membersAre(MEMBERS, Set.of());
-        assertThat(peers.get(N3)).isNotSameAs(three);
+    void peerInstanceIsKeptUntilTheMemberIsRemoved() {
+        Peer n3 = peer(N3);
+        peers.setMembers(MEMBERS, Set.of());
+        assertThat(peers.get(N3)).isSameAs(n3);
+        peers.setMembers(Map.of(), Set.of(N3));
+        peers.setMembers(MEMBERS, Set.of());
+        assertThat(peers.get(N3)).isNotSameAs(n3);
     }
 }

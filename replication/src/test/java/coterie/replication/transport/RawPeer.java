@@ -17,7 +17,7 @@ import java.util.List;
 /** A bare socket that speaks the wire format, well or badly. */
 final class RawPeer implements AutoCloseable {
 
-    private static final int GIVE_UP_MILLIS = 20_000;
+    private static final int READ_TIMEOUT_MILLIS = 20_000;
 
     private final Socket socket;
     private final DataInputStream in;
@@ -28,12 +28,12 @@ final class RawPeer implements AutoCloseable {
 
     RawPeer(Socket socket) throws IOException {
         this.socket = socket;
-        socket.setSoTimeout(GIVE_UP_MILLIS);
+        socket.setSoTimeout(READ_TIMEOUT_MILLIS);
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     }
 
     /** One that has little room for what it does not read. */
-    static RawPeer withLittleRoom(HostPort address) throws IOException {
+    static RawPeer withSmallReceiveBuffer(HostPort address) throws IOException {
         Socket socket = new Socket();
         socket.setReceiveBufferSize(FrameReader.HANDSHAKE_LIMIT_BYTES);
         socket.connect(new InetSocketAddress(address.host(), address.port()));
@@ -51,18 +51,18 @@ final class RawPeer implements AutoCloseable {
     }
 
     /** Says hello as such a node, and reads the answer. */
-    Handshake.Verdict greet(PeerSettings settings, PeerSettings expected) throws Exception {
+    Handshake.Result sendHello(PeerSettings settings, PeerSettings expected) throws Exception {
         Handshake handshake = handshake(settings);
         write(handshake.hello(0).getBytes());
-        byte[] answer = readFrame();
-        return handshake.answer(expected.self(), answer, 0, answer.length);
+        byte[] response = readFrame();
+        return handshake.readWelcome(expected.self(), response, 0, response.length);
     }
 
     /** Reads the other side's hello and welcomes it as such a node. */
-    void welcome(PeerSettings settings) throws Exception {
+    void acceptHello(PeerSettings settings) throws Exception {
         Handshake handshake = handshake(settings);
         byte[] hello = readFrame();
-        var accepted = (Handshake.Accepted) handshake.judge(hello, 0, hello.length);
+        var accepted = (Handshake.Accepted) handshake.readHello(hello, 0, hello.length);
         write(handshake.welcome(accepted, 0).getBytes());
     }
 

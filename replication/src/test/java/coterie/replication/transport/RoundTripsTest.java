@@ -1,7 +1,7 @@
 package coterie.replication.transport;
 
-import static coterie.replication.transport.Fixture.N1;
-import static coterie.replication.transport.Fixture.N2;
+import static coterie.replication.transport.TransportFixture.N1;
+import static coterie.replication.transport.TransportFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.PeerListener;
@@ -17,85 +17,86 @@ import org.junit.jupiter.api.Test;
 
 class RoundTripsTest {
 
-    private static final int TRIPS = 100_000;
+    private static final int ROUND_TRIP_COUNT = 100_000;
     private static final int IN_FLIGHT = 256;
 
     /** A node that counts answers, sending one request more for each, and answers requests. */
     private static final class Echo implements PeerListener {
 
-        private final CountDownLatch done = new CountDownLatch(TRIPS);
+        private final CountDownLatch done = new CountDownLatch(ROUND_TRIP_COUNT);
         private final CountDownLatch connected = new CountDownLatch(1);
         private final ShardLoop shard;
-        private int sent;
+        private int sentCount;
 
         Echo(ShardLoop shard) {
             this.shard = shard;
         }
 
         @Override
-        public void received(NodeId from, Message message) {
+        public void onMessage(NodeId from, Message message) {
             shard.mailbox()
                     .post(() -> {
                         if (message instanceof Gossip.Ping) {
-                            PeerReply answer = new PeerReply.Stored(message.id(), Epoch.FIRST);
-                            shard.environment().send(from, answer);
+                            PeerReply reply = new PeerReply.Stored(message.id(), Epoch.FIRST);
+                            shard.environment().send(from, reply);
                         } else {
                             done.countDown();
-                            ask(from);
+                            sendRequest(from);
                         }
                     });
         }
 
-        private void ask(NodeId peer) {
-            if (sent < TRIPS) {
-                shard.environment().send(peer, new Gossip.Ping(sent++, Epoch.FIRST, 0, List.of()));
+        private void sendRequest(NodeId peer) {
+            if (sentCount < ROUND_TRIP_COUNT) {
+                shard.environment()
+                        .send(peer, new Gossip.Ping(sentCount++, Epoch.FIRST, 0, List.of()));
             }
         }
 
         @Override
-        public void connected(NodeId peer) {
+        public void onConnected(NodeId peer) {
             connected.countDown();
         }
 
         @Override
-        public void disconnected(NodeId peer) {}
+        public void onDisconnected(NodeId peer) {}
 
         @Override
-        public void turnedAway(NodeId by, String detail) {}
+        public void onRejectedAsFormerMember(NodeId peer, String detail) {}
     }
 
     /** Not a benchmark: prints a number to look at when something has become slow. */
     @Test
-    void answersManySmallRequestsInFlightTogether() throws Exception {
-        try (Fixture fixture = new Fixture()) {
-            PeerTransport one = fixture.create(fixture.settings(N1), 1);
-            PeerTransport two = fixture.create(fixture.settings(N2), 1);
-            Echo asking = new Echo(one.shards().getFirst());
-            Echo answering = new Echo(two.shards().getFirst());
-            fixture.start(one, asking);
-            fixture.start(two, answering);
-            assertThat(asking.connected.await(20, TimeUnit.SECONDS)).isTrue();
-            assertThat(answering.connected.await(20, TimeUnit.SECONDS)).isTrue();
+    void completesManyConcurrentSmallRoundTrips() throws Exception {
+        try (TransportFixture fixture = new TransportFixture()) {
+            PeerTransport n1 = fixture.create(fixture.settings(N1), 1);
+            PeerTransport n2 = fixture.create(fixture.settings(N2), 1);
+            Echo requester = new Echo(n1.shards().getFirst());
+            Echo responder = new Echo(n2.shards().getFirst());
+            fixture.start(n1, requester);
+            fixture.start(n2, responder);
+            assertThat(requester.connected.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(responder.connected.await(20, TimeUnit.SECONDS)).isTrue();
 
-            long begun = System.nanoTime();
-            one.shards()
+            long startNanos = System.nanoTime();
+            n1.shards()
                     .getFirst()
                     .mailbox()
                     .post(() -> {
                         for (int i = 0; i < IN_FLIGHT; i++) {
-                            asking.ask(N2);
+                            requester.sendRequest(N2);
                         }
                     });
-            assertThat(asking.done.await(60, TimeUnit.SECONDS)).isTrue();
-            long tookNanos = System.nanoTime() - begun;
-            TransportStatistics statistics = one.statistics();
+            assertThat(requester.done.await(60, TimeUnit.SECONDS)).isTrue();
+            long elapsedNanos = System.nanoTime() - startNanos;
+            TransportStatistics statistics = n1.statistics();
             System.out.printf(
                     "%d round trips, %d in flight: %.2f µs each, %.1f frames a write%n",
-                    TRIPS,
+                    ROUND_TRIP_COUNT,
                     IN_FLIGHT,
-                    tookNanos / 1e3 / TRIPS,
+                    elapsedNanos / 1e3 / ROUND_TRIP_COUNT,
                     (double) statistics.framesOut() / statistics.writes());
-            assertThat(statistics.framesOut()).isEqualTo(TRIPS);
+            assertThat(statistics.framesOut()).isEqualTo(ROUND_TRIP_COUNT);
             assertThat(statistics.droppedSends()).isZero();
         }
     }

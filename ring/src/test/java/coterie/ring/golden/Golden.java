@@ -61,7 +61,7 @@ public final class Golden {
     static String difference(String expected, String actual) {
         List<String> before = expected.lines().toList();
         List<String> after = actual.lines().toList();
-        int[][] common = longestCommon(before, after);
+        int[][] common = commonSubsequenceLengths(before, after);
         List<String> lines = new ArrayList<>();
         int i = 0;
         int j = 0;
@@ -80,7 +80,7 @@ public final class Golden {
     }
 
     /** How many lines the longest common subsequence has, from each pair of places on. */
-    private static int[][] longestCommon(List<String> before, List<String> after) {
+    private static int[][] commonSubsequenceLengths(List<String> before, List<String> after) {
         int[][] common = new int[before.size() + 1][after.size() + 1];
         for (int i = before.size() - 1; i >= 0; i--) {
             for (int j = after.size() - 1; j >= 0; j--) {

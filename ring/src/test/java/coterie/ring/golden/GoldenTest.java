@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 class GoldenTest {
 
     @Test
-    void showsWhatIsGoneWhatIsNewAndWhatStays() {
+    void diffMarksRemovedAddedAndUnchangedLines() {
         assertThat(Golden.difference("a\nb\nc\n", "a\nc\nd\n")).isEqualTo("  a\n- b\n  c\n+ d");
         assertThat(Golden.difference("", "a\n")).isEqualTo("+ a");
         assertThat(Golden.difference("a\n", "")).isEqualTo("- a");
     }
 
     @Test
-    void saysHowToWriteAFileThatIsNotThere() {
+    void missingGoldenFileFailsWithTheCommandToCreateIt() {
         assertThatThrownBy(() -> Golden.check(GoldenTest.class, "transcripts/none.txt", "a\n"))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("+ a")

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class RecentOutputTest {
 
     @Test
-    void keepsTheLastBytesUpToTheLimitAndCountsTheOthers() throws IOException {
+    void keepsTheLastBytesUpToTheLimitAndReportsHowManyWereOmitted() throws IOException {
         RecentOutput output = new RecentOutput(4);
 
         output.write("abcd".getBytes(UTF_8));

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public final class Fuzz {
 
     private static final int INPUTS = Integer.getInteger("fuzz.inputs", 2_000);
-    private static final String TELLING = "\0\1\177\200\377%\",:;=/\\{}[]-*9 \r\n";
+    private static final String SPECIAL_CHARACTERS = "\0\1\177\200\377%\",:;=/\\{}[]-*9 \r\n";
 
     private Fuzz() {}
 
@@ -27,18 +27,19 @@ public final class Fuzz {
     }
 
     /** The sound inputs must pass, and the others may throw one of the rejections. */
-    public static void bytes(Gen<byte[]> sound, Parser<byte[]> parser, Class<?>... refusals) {
-        Property.forAll(20, sound, parser::parse);
-        Gen<String> damaged =
-                random -> HexFormat.of().formatHex(damage(sound.from(random), random));
+    public static void bytes(
+            Gen<byte[]> validInputs, Parser<byte[]> parser, Class<?>... allowedExceptions) {
+        Property.forAll(20, validInputs, parser::parse);
+        Gen<String> mutatedInputs =
+                random -> HexFormat.of().formatHex(mutate(validInputs.generate(random), random));
         Property.forAll(
                 INPUTS,
-                damaged,
+                mutatedInputs,
                 hex -> {
                     try {
                         parser.parse(HexFormat.of().parseHex(hex));
                     } catch (Exception e) {
-                        if (Stream.of(refusals).noneMatch(rejection -> rejection.isInstance(e))) {
+                        if (Stream.of(allowedExceptions).noneMatch(type -> type.isInstance(e))) {
                             throw e;
                         }
                     }
@@ -46,41 +47,43 @@ public final class Fuzz {
     }
 
     /** The same for texts, a character for each byte, as HTTP has them. */
-    public static void texts(List<String> sound, Parser<String> parser, Class<?>... refusals) {
+    public static void texts(
+            List<String> validInputs, Parser<String> parser, Class<?>... allowedExceptions) {
         bytes(
-                Gen.oneOf(sound).map(text -> text.getBytes(ISO_8859_1)),
+                Gen.oneOf(validInputs).map(text -> text.getBytes(ISO_8859_1)),
                 bytes -> parser.parse(new String(bytes, ISO_8859_1)),
-                refusals);
+                allowedExceptions);
     }
 
-    private static byte[] damage(byte[] sound, RandomGenerator random) {
-        byte[] bytes = sound;
+    private static byte[] mutate(byte[] original, RandomGenerator random) {
+        byte[] bytes = original;
         do {
-            int at = random.nextInt(bytes.length + 1);
-            int rest = bytes.length - at;
-            byte[] put = new byte[random.nextBoolean() ? 1 : random.nextInt(20)];
+            int offset = random.nextInt(bytes.length + 1);
+            int remaining = bytes.length - offset;
+            byte[] inserted = new byte[random.nextBoolean() ? 1 : random.nextInt(20)];
             Arrays.fill(
-                    put,
+                    inserted,
                     (byte)
                             (random.nextBoolean()
-                                    ? TELLING.charAt(random.nextInt(TELLING.length()))
+                                    ? SPECIAL_CHARACTERS.charAt(
+                                            random.nextInt(SPECIAL_CHARACTERS.length()))
                                     : random.nextInt()));
             if (random.nextInt(5) == 0) {
                 int from = random.nextInt(bytes.length + 1);
-                put = Arrays.copyOfRange(bytes, from, random.nextInt(from, bytes.length + 1));
+                inserted = Arrays.copyOfRange(bytes, from, random.nextInt(from, bytes.length + 1));
             }
-            int taken =
+            int removedLength =
                     switch (random.nextInt(8)) {
-                        case 0 -> rest;
-                        case 1 -> random.nextInt(rest + 1);
+                        case 0 -> remaining;
+                        case 1 -> random.nextInt(remaining + 1);
                         case 2, 3 -> 0;
-                        default -> Math.min(rest, put.length);
+                        default -> Math.min(remaining, inserted.length);
                     };
             bytes =
-                    ByteBuffer.allocate(bytes.length - taken + put.length)
-                            .put(bytes, 0, at)
-                            .put(put)
-                            .put(bytes, at + taken, rest - taken)
+                    ByteBuffer.allocate(bytes.length - removedLength + inserted.length)
+                            .put(bytes, 0, offset)
+                            .put(inserted)
+                            .put(bytes, offset + removedLength, remaining - removedLength)
                             .array();
         } while (random.nextBoolean());
         return bytes;

@@ -16,21 +16,21 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 public interface Gen<T> {
 
     /** One example; equal randomness makes equal examples. */
-    T from(SplittableGenerator random);
+    T generate(SplittableGenerator random);
 
     /** What the function makes of each example. */
     default <U> Gen<U> map(Function<? super T, ? extends U> function) {
-        return random -> function.apply(from(random));
+        return random -> function.apply(generate(random));
     }
 
     /** What the generator that the function picks for each example makes. */
     default <U> Gen<U> flatMap(Function<? super T, Gen<U>> function) {
-        return random -> function.apply(from(random.split())).from(random.split());
+        return random -> function.apply(generate(random.split())).generate(random.split());
     }
 
     /** Integers, both ends among them. */
-    static Gen<Integer> ints(int least, int greatest) {
-        return random -> (int) random.nextLong(least, greatest + 1L);
+    static Gen<Integer> ints(int min, int max) {
+        return random -> (int) random.nextLong(min, max + 1L);
     }
 
     /** Any 64-bit number. */
@@ -39,19 +39,21 @@ public interface Gen<T> {
     }
 
     /** Arrays of any bytes. */
-    static Gen<byte[]> bytes(int minLength, int greatestLength) {
+    static Gen<byte[]> bytes(int minLength, int maxLength) {
         return random -> {
-            byte[] bytes = new byte[ints(minLength, greatestLength).from(random)];
+            byte[] bytes = new byte[ints(minLength, maxLength).generate(random)];
             random.nextBytes(bytes);
             return bytes;
         };
     }
 
     /** Texts of the characters of an alphabet. */
-    static Gen<String> texts(String alphabet, int minLength, int greatestLength) {
+    static Gen<String> texts(String alphabet, int minLength, int maxLength) {
         return random -> {
             StringBuilder text = new StringBuilder();
-            for (int left = ints(minLength, greatestLength).from(random); left > 0; left--) {
+            for (int remaining = ints(minLength, maxLength).generate(random);
+                    remaining > 0;
+                    remaining--) {
                 text.append(alphabet.charAt(random.nextInt(alphabet.length())));
             }
             return text.toString();
@@ -64,11 +66,13 @@ public interface Gen<T> {
     }
 
     /** Lists of what the generator makes. */
-    static <T> Gen<List<T>> lists(Gen<T> elements, int minSize, int greatestSize) {
+    static <T> Gen<List<T>> lists(Gen<T> elements, int minSize, int maxSize) {
         return random -> {
             List<T> list = new ArrayList<>();
-            for (int left = ints(minSize, greatestSize).from(random.split()); left > 0; left--) {
-                list.add(elements.from(random.split()));
+            for (int remaining = ints(minSize, maxSize).generate(random.split());
+                    remaining > 0;
+                    remaining--) {
+                list.add(elements.generate(random.split()));
             }
             return List.copyOf(list);
         };

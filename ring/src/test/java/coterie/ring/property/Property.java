@@ -26,7 +26,7 @@ public final class Property {
      * @param <T> what the law is about
      */
     @FunctionalInterface
-    public interface Law<T> {
+    public interface PropertyCheck<T> {
 
         /**
          * Checks one example.
@@ -43,35 +43,35 @@ public final class Property {
      * @throws AssertionError with the example's seed, the example and how to run it again, where it
      *     breaks the law
      */
-    public static <T> void forAll(int examples, Gen<T> gen, Law<? super T> law) {
-        String only = System.getProperty(SEED);
-        if (only != null) {
-            check(Long.parseUnsignedLong(only, 16), gen, law);
+    public static <T> void forAll(int examples, Gen<T> gen, PropertyCheck<? super T> assertion) {
+        String fixedSeed = System.getProperty(SEED);
+        if (fixedSeed != null) {
+            check(Long.parseUnsignedLong(fixedSeed, 16), gen, assertion);
             return;
         }
         SplittableRandom seeds = new SplittableRandom(FIRST_SEED);
         for (int i = 0; i < examples; i++) {
-            check(seeds.nextLong(), gen, law);
+            check(seeds.nextLong(), gen, assertion);
         }
     }
 
     // An error is caught as well as an exception: the assertions of AssertJ are errors.
     @SuppressWarnings("CatchingUnchecked")
-    private static <T> void check(long seed, Gen<T> gen, Law<? super T> law) {
-        T example = gen.from(new SplittableRandom(seed));
+    private static <T> void check(long seed, Gen<T> gen, PropertyCheck<? super T> assertion) {
+        T example = gen.generate(new SplittableRandom(seed));
         try {
-            law.check(example);
-        } catch (Exception | AssertionError broken) {
+            assertion.check(example);
+        } catch (Exception | AssertionError failure) {
             String text = String.valueOf(example);
             throw new AssertionError(
                     String.format(
                             Locale.ROOT,
                             "%s%nexample: %s%nrun it alone with -D%s=%016x",
-                            broken.getMessage(),
+                            failure.getMessage(),
                             text.length() <= 2_000 ? text : text.substring(0, 2_000) + "…",
                             SEED,
                             seed),
-                    broken);
+                    failure);
         }
     }
 }

@@ -17,11 +17,11 @@ class PropertyTest {
     }
 
     @Test
-    void namesTheSeedThatBringsABrokenExampleBack() {
+    void failureReportsASeedThatReproducesTheExample() {
         List<Integer> tried = new ArrayList<>();
         Gen<Integer> gen = Gen.ints(0, 1_000_000);
 
-        Throwable broken =
+        Throwable failure =
                 catchThrowable(() ->
                         Property.forAll(
                                 1_000,
@@ -31,19 +31,19 @@ class PropertyTest {
                                     assertThat(example).isLessThan(900_000);
                                 }));
 
-        assertThat(broken)
+        assertThat(failure)
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("example: " + tried.getLast());
-        String message = String.valueOf(broken.getMessage());
+        String message = String.valueOf(failure.getMessage());
         String seed = message.substring(message.lastIndexOf('=') + 1);
-        List<Integer> again = new ArrayList<>();
+        List<Integer> replayed = new ArrayList<>();
         System.setProperty(Property.SEED, seed);
         try {
-            Property.forAll(1_000, gen, again::add);
+            Property.forAll(1_000, gen, replayed::add);
         } finally {
             System.clearProperty(Property.SEED);
         }
-        assertThat(again).containsExactly(tried.getLast());
+        assertThat(replayed).containsExactly(tried.getLast());
     }
 
     @Test

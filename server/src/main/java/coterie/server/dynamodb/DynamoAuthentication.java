@@ -21,48 +21,51 @@ import org.jspecify.annotations.Nullable;
  * Identifies the caller of a DynamoDB request by its signature. An unsigned request is identified
  * like a native one, so the console and the commands need no access key.
  */
-record DynamoAuthentication(Authentication tokens, ClusterView cluster, AccessKeys keys) {
+record DynamoAuthentication(
+        Authentication tokenAuthentication, ClusterView cluster, AccessKeys keys) {
 
     private static final String WRONG_KEY =
             "The security token included in the request is invalid.";
 
     /** The identity that a request's headers claim. */
-    interface Claim {
+    interface UnverifiedCaller {
         /** Returns the caller, or null if the signature is wrong. */
         @Nullable Credential verify(byte[] body);
     }
 
     /** Rejects what it can from the headers alone, before the body takes any memory. */
-    void begin(HttpExchange exchange, String host, Consumer<Claim> next) {
+    void authenticateHeaders(
+            HttpExchange exchange, String host, Consumer<UnverifiedCaller> onHeadersAccepted) {
         String header = exchange.headers().get(HttpHeaders.AUTHORIZATION);
         if (header == null || !header.startsWith("AWS4-")) {
-            tokens.identify(exchange, caller -> next.accept(_ -> caller));
+            tokenAuthentication.identify(exchange, caller -> onHeadersAccepted.accept(_ -> caller));
             return;
         }
-        if (tokens.anonymous() != null && !isIssued(SignedRequest.claimedKeyId(header))) {
+        if (tokenAuthentication.anonymous() != null
+                && !isKeyIssuedByCluster(SignedRequest.claimedKeyId(header))) {
             // SDKs sign every request, so a made-up key is their way to send no credentials.
-            next.accept(_ -> tokens.anonymous());
+            onHeadersAccepted.accept(_ -> tokenAuthentication.anonymous());
             return;
         }
         SignedRequest signed = parse(header, exchange.headers(), host);
         if (!keys.isEnabled()) {
-            exchange.problem(
+            exchange.sendProblem(
                     DynamoResponder.unauthorized(
                             ErrorType.UNRECOGNIZED_CLIENT, AccessKeys.DISABLED));
         } else if (credential(signed) == null) {
             rejectWrongKey(exchange);
         } else {
-            next.accept(body -> verify(signed, body));
+            onHeadersAccepted.accept(body -> verify(signed, body));
         }
     }
 
-    private boolean isIssued(String keyId) {
-        Credential stored = cluster.agreed().credentials().get(keyId);
-        return keys.isEnabled() && stored != null && !stored.hash().isEmpty();
+    private boolean isKeyIssuedByCluster(String keyId) {
+        Credential storedCredential = cluster.metadata().credentials().get(keyId);
+        return keys.isEnabled() && storedCredential != null && !storedCredential.hash().isEmpty();
     }
 
     void rejectWrongKey(HttpExchange exchange) {
-        tokens.rejectAfterDelay(
+        tokenAuthentication.rejectAfterDelay(
                 exchange, DynamoResponder.unauthorized(ErrorType.UNRECOGNIZED_CLIENT, WRONG_KEY));
     }
 
@@ -80,13 +83,13 @@ record DynamoAuthentication(Authentication tokens, ClusterView cluster, AccessKe
 
     private @Nullable Credential verify(SignedRequest signed, byte[] body) {
         // The token may have been revoked while the body arrived.
-        Credential stored = credential(signed);
-        return stored != null && signed.isSignedBy(keys.secrets(stored), body)
-                ? TokenRotation.asHolder(stored)
+        Credential storedCredential = credential(signed);
+        return storedCredential != null && signed.isSignedBy(keys.secrets(storedCredential), body)
+                ? TokenRotation.withoutRotationSuffix(storedCredential)
                 : null;
     }
 
     private @Nullable Credential credential(SignedRequest signed) {
-        return cluster.agreed().credentials().get(signed.accessKeyId());
+        return cluster.metadata().credentials().get(signed.accessKeyId());
     }
 }

@@ -40,24 +40,24 @@ public final class DynamoEndpoint implements RpcApi {
     public DynamoEndpoint(
             BiConsumer<DynamoRequest, Consumer<DynamoResponse>> database,
             HttpEdge edge,
-            HttpApi.Parts parts) {
-        this(database, edge, parts, parts.gate());
+            HttpApi.Dependencies dependencies) {
+        this(database, edge, dependencies, dependencies.gate());
     }
 
     DynamoEndpoint(
             BiConsumer<DynamoRequest, Consumer<DynamoResponse>> database,
             HttpEdge edge,
-            HttpApi.Parts parts,
+            HttpApi.Dependencies dependencies,
             ReadinessGate gate) {
         this.database = database;
         this.authentication =
                 new DynamoAuthentication(
                         edge.routes().filter().authentication(),
-                        parts.cluster(),
-                        parts.access().accessKeys());
+                        dependencies.cluster(),
+                        dependencies.access().accessKeys());
         this.admission = edge.admission();
         this.gate = gate;
-        this.responder = new DynamoResponder(new Meters(parts.registry()));
+        this.responder = new DynamoResponder(new Meters(dependencies.registry()));
     }
 
     @Override
@@ -75,21 +75,25 @@ public final class DynamoEndpoint implements RpcApi {
     public void serve(HttpExchange exchange, String host) {
         // This comes first: a starting node may not know a token yet, and SDKs retry only a 500.
         gate.requireOpen(exchange);
-        authentication.begin(exchange, host, claim -> readBody(exchange, host, claim));
+        authentication.authenticateHeaders(
+                exchange, host, unverifiedCaller -> readBody(exchange, host, unverifiedCaller));
     }
 
-    private void readBody(HttpExchange exchange, String host, DynamoAuthentication.Claim claim) {
-        BodyReader.hold(
+    private void readBody(
+            HttpExchange exchange,
+            String host,
+            DynamoAuthentication.UnverifiedCaller unverifiedCaller) {
+        BodyReader.readAndRetain(
                 exchange,
                 DynamoDb.MAX_BODY_BYTES,
                 (body, reader) -> {
-                    Credential caller = claim.verify(body);
+                    Credential caller = unverifiedCaller.verify(body);
                     if (caller == null) {
                         reader.release();
                         authentication.rejectWrongKey(exchange);
                         return;
                     }
-                    exchange.report().askedBy(caller);
+                    exchange.telemetry().setCaller(caller);
                     DynamoRequest request =
                             new DynamoRequest(
                                     DynamoResponder.target(exchange.request()),
@@ -97,8 +101,8 @@ public final class DynamoEndpoint implements RpcApi {
                                     host,
                                     isAnonymous(caller) ? "" : caller.name(),
                                     (role, table) -> authorize(exchange, caller, role, table),
-                                    exchange.report()::begins);
-                    admission.enter(
+                                    exchange.telemetry()::auditStart);
+                    admission.admit(
                             exchange,
                             TIMEOUT_NANOS,
                             reader,
@@ -112,10 +116,10 @@ public final class DynamoEndpoint implements RpcApi {
 
     private boolean authorize(
             HttpExchange exchange, Credential caller, Grant.Role role, String table) {
-        boolean isAllowed = caller.may(role, table);
+        boolean isAllowed = caller.allows(role, table);
         // Rejected anonymous requests are not logged, or anybody could fill the disk.
         if (role == Grant.Role.ADMIN && (isAllowed || !isAnonymous(caller))) {
-            exchange.report().auditAs(responder.operationName(exchange.request()), table);
+            exchange.telemetry().auditAs(responder.operationName(exchange.request()), table);
         }
         return isAllowed;
     }
@@ -126,17 +130,17 @@ public final class DynamoEndpoint implements RpcApi {
 
     /** Throttling promises that nothing was applied, so only a read's response may be dropped. */
     private void execute(HttpExchange exchange, DynamoRequest request, BodyReader reader) {
-        exchange.requireRoomForResponse();
-        boolean isRead = exchange.report().operation() == ApiOperation.DYNAMODB_READ;
+        exchange.requireResponseCapacity();
+        boolean isRead = exchange.telemetry().operation() == ApiOperation.DYNAMODB_READ;
         database.accept(
                 request,
                 response -> {
                     reader.release();
-                    exchange.onLoop(
+                    exchange.runOnEventLoop(
                             isRead ? response.body().length : 0,
                             () -> {
                                 if (isRead) {
-                                    exchange.requireRoomForResponse();
+                                    exchange.requireResponseCapacity();
                                 }
                                 responder.send(exchange, response);
                             });
@@ -145,7 +149,7 @@ public final class DynamoEndpoint implements RpcApi {
 
     @Override
     public void reject(HttpExchange exchange, Problem problem) {
-        if (problem.code() == ProblemCode.NOT_READY && !gate.isClosedForGood()) {
+        if (problem.code() == ProblemCode.NOT_READY && !gate.isPermanentlyClosed()) {
             exchange.header("x-amz-retry-after", STARTING_RETRY_MILLIS);
         }
         responder.send(exchange, problem);

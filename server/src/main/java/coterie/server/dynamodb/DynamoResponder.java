@@ -37,11 +37,11 @@ final class DynamoResponder {
     private final Map<String, Operation> byTarget = new HashMap<>();
 
     /** Stands for all unknown targets, so that clients cannot create label values. */
-    private final Operation other;
+    private final Operation unknownOperation;
 
     DynamoResponder(Meters meters) {
         this.meters = meters;
-        this.other = register("other");
+        this.unknownOperation = register("other");
         for (String name : DynamoDb.operations()) {
             byTarget.put("DynamoDB_20120810." + name, register(name));
         }
@@ -49,7 +49,7 @@ final class DynamoResponder {
 
     private Operation register(String name) {
         // An alert on a counter's increase misses the first error unless the series starts at 0.
-        var _ = errors(name, ErrorType.INTERNAL_SERVER_ERROR);
+        var _ = errorCounter(name, ErrorType.INTERNAL_SERVER_ERROR);
         Duration[] bounds =
                 LongStream.of(1, 5, 25, 100, 500, 5_000)
                         .mapToObj(Duration::ofMillis)
@@ -64,7 +64,7 @@ final class DynamoResponder {
                         name));
     }
 
-    private Counter errors(String operation, ErrorType type) {
+    private Counter errorCounter(String operation, ErrorType type) {
         return meters.counter(
                 "coterie.dynamodb.errors",
                 "DynamoDB requests that returned an error",
@@ -79,7 +79,7 @@ final class DynamoResponder {
     }
 
     String operationName(HttpServerRequest request) {
-        return byTarget.getOrDefault(target(request), other).name();
+        return byTarget.getOrDefault(target(request), unknownOperation).name();
     }
 
     /** A failure of authentication that is sent as the given error. */
@@ -95,20 +95,20 @@ final class DynamoResponder {
     }
 
     void send(HttpExchange exchange, DynamoResponse response) {
-        Operation operation = byTarget.getOrDefault(target(exchange.request()), other);
-        operation.duration().record(exchange.report().elapsedNanos(), TimeUnit.NANOSECONDS);
+        Operation operation = byTarget.getOrDefault(target(exchange.request()), unknownOperation);
+        operation.duration().record(exchange.telemetry().elapsedNanos(), TimeUnit.NANOSECONDS);
         if (response.error() != null) {
-            errors(operation.name(), response.error()).increment();
+            errorCounter(operation.name(), response.error()).increment();
         }
         CRC32 checksum = new CRC32();
         checksum.update(response.body());
-        exchange.header(REQUEST_ID, exchange.report().id())
+        exchange.header(REQUEST_ID, exchange.telemetry().id())
                 .header(CHECKSUM, Long.toString(checksum.getValue()))
                 .end(response.status(), JSON, response.body());
     }
 
     private static ErrorType typeOf(Problem problem, HttpExchange exchange) {
-        if (problem.members().get(ERROR_FIELD) instanceof ErrorType type) {
+        if (problem.fields().get(ERROR_FIELD) instanceof ErrorType type) {
             return type;
         }
         return switch (problem.code()) {

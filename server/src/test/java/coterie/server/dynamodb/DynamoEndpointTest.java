@@ -58,9 +58,9 @@ class DynamoEndpointTest {
                 new ApiServer(
                         ApiServer.limits(LIMIT_BYTES),
                         new AccessPolicy(Secrets.NONE, true, false, new AccessKeys(keys)));
-        server.store.agree(new Command.SetStrongCopies(3));
-        server.store.agree(new Command.Identify(new ClusterId("00000000000000aa")));
-        server.mount((edge, parts) -> new DynamoEndpoint(this::execute, edge, parts));
+        server.store.commit(new Command.SetStrongCopies(3));
+        server.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
+        server.mount((edge, dependencies) -> new DynamoEndpoint(this::execute, edge, dependencies));
         return server;
     }
 
@@ -103,7 +103,7 @@ class DynamoEndpointTest {
         assertThat(response.status()).isEqualTo(status);
     }
 
-    private static String bearer(ApiServer server, String name) {
+    private static String createAdminTokenHeader(ApiServer server, String name) {
         return "Authorization: Bearer "
                 + server.put("/v1/tokens/" + name, "{\"roles\":[\"admin\"]}")
                         .json()
@@ -122,7 +122,7 @@ class DynamoEndpointTest {
                         + ", SignedHeaders=host;x-amz-date;x-amz-target");
     }
 
-    private void awaitHeldBytes(DoublePredicate isExpected) {
+    private void awaitBufferedBytes(DoublePredicate isExpected) {
         long deadline = System.nanoTime() + 20_000_000_000L;
         while (!isExpected.test(api.registry.get("coterie.http.held.bytes").gauge().value())) {
             assertThat(System.nanoTime()).isLessThan(deadline);
@@ -131,13 +131,13 @@ class DynamoEndpointTest {
     }
 
     @Test
-    void anOpenClusterAcceptsAnyKeyAndPassesOnTheHostAsSent() {
+    void clusterWithoutTokensAcceptsAnyKeyAndForwardsHostHeaderUnchanged() {
         assertThat(call("GetItem", "Host: [fd00::7]:8101", "Authorization: AWS4-nonsense").status())
                 .isEqualTo(200);
 
         assertThat(requests.getFirst().host()).isEqualTo("[fd00::7]:8101");
         assertThat(requests.getFirst().caller()).isEmpty();
-        awaitHeldBytes(bytes -> bytes == 0);
+        awaitBufferedBytes(bytes -> bytes == 0);
     }
 
     @ParameterizedTest
@@ -149,7 +149,8 @@ class DynamoEndpointTest {
         "No: host, A: b, Validation",
         "Host: localhost, Expect: nothing, Validation"
     })
-    void theEdgeRejectsInDynamoDbsFormat(String host, String header, String error) {
+    void invalidHttpRequestIsRejectedInDynamoDbErrorFormat(
+            String host, String header, String error) {
         assertError(call("DeleteTable", host, header), 400, error);
         assertThat(requests).isEmpty();
     }
@@ -167,13 +168,13 @@ class DynamoEndpointTest {
     }
 
     @Test
-    void anExceptionAndAClosedGateAreServerErrors() {
+    void exceptionAndDrainingNodeReturnInternalServerError() {
         database =
                 _ -> {
                     throw new IllegalStateException("planted");
                 };
         assertError(call("GetItem", HOST), 500, "InternalServerError");
-        awaitHeldBytes(bytes -> bytes == 0);
+        awaitBufferedBytes(bytes -> bytes == 0);
         api.gate.drain();
         assertError(call("GetItem", HOST), 500, "InternalServerError");
         assertThat(requests).hasSize(1);
@@ -192,7 +193,7 @@ class DynamoEndpointTest {
             stalled.send(request("Scan", HOST));
             started.take().accept(ok(16 << 20));
             // A response is counted when it has been handed to the connection.
-            awaitHeldBytes(
+            awaitBufferedBytes(
                     _ -> api.registry.get("coterie.http.requests.running").gauge().value() == 2);
 
             assertError(call("PutItem", HOST), 400, "Throttling");
@@ -201,13 +202,14 @@ class DynamoEndpointTest {
             assertThat(writer.receive().status()).isEqualTo(200);
             assertError(reader.receive(), 400, "Throttling");
         }
-        awaitHeldBytes(bytes -> bytes == 0);
+        awaitBufferedBytes(bytes -> bytes == 0);
     }
 
     @Test
-    void onlyAStartingNodeTellsSdksToWait() {
+    void retryAfterHeaderIsSentOnlyWhileNodeIsStarting() {
         ReadinessGate gate = new ReadinessGate("starting");
-        api.mount((edge, parts) -> new DynamoEndpoint(this::execute, edge, parts, gate));
+        api.mount((edge, dependencies) ->
+                new DynamoEndpoint(this::execute, edge, dependencies, gate));
         assertThat(call("GetItem", HOST).headers()).containsEntry("x-amz-retry-after", "2000");
         gate.drain();
         assertThat(call("GetItem", HOST).headers()).doesNotContainKey("x-amz-retry-after");
@@ -227,7 +229,7 @@ class DynamoEndpointTest {
 
     @Test
     void onceThereIsATokenEveryRequestNeedsCredentials() {
-        String token = bearer(api, "ops");
+        String token = createAdminTokenHeader(api, "ops");
 
         assertError(call("GetItem", HOST), 400, "MissingAuthenticationToken");
         assertError(
@@ -242,16 +244,16 @@ class DynamoEndpointTest {
         send(api, wronglySigned("anonymous"));
 
         assertThat(requests).extracting(DynamoRequest::caller).containsExactly("ops", "");
-        assertThat(requests.getLast().isAllowed().test(Grant.Role.WRITE, "orders")).isFalse();
-        awaitHeldBytes(bytes -> bytes == 0);
+        assertThat(requests.getLast().hasRole().test(Grant.Role.WRITE, "orders")).isFalse();
+        awaitBufferedBytes(bytes -> bytes == 0);
     }
 
     @Test
     void aKeyThatTheClusterDidNotIssueIsAnonymous() {
-        try (ApiServer keyless = start(Secrets.NONE)) {
-            for (ApiServer server : List.of(api, keyless)) {
+        try (ApiServer serverWithoutKeyFile = start(Secrets.NONE)) {
+            for (ApiServer server : List.of(api, serverWithoutKeyFile)) {
                 server.put("/v1/tokens/anonymous", "{\"roles\":[\"admin\"]}");
-                String token = bearer(server, "ops");
+                String token = createAdminTokenHeader(server, "ops");
                 assertThat(send(server, wronglySigned("dev")).status()).isEqualTo(200);
                 assertThat(
                                 send(
@@ -263,7 +265,7 @@ class DynamoEndpointTest {
                                         .status())
                         .isEqualTo(200);
                 assertThat(send(server, wronglySigned("ops")).status())
-                        .isEqualTo(server.equals(keyless) ? 200 : 400);
+                        .isEqualTo(server.equals(serverWithoutKeyFile) ? 200 : 400);
                 server.request("DELETE", "/v1/tokens/anonymous", token);
                 assertError(send(server, wronglySigned("dev")), 400, "UnrecognizedClient");
             }
@@ -272,23 +274,23 @@ class DynamoEndpointTest {
     }
 
     @Test
-    void creatingAnonymousSparesASignedRequestInProgress() {
+    void signedRequestInFlightSucceedsWhenAnonymousRolesAreCreated() {
         try (RawClient client = api.client()) {
             client.send(wronglySigned("dev").replace("{}", "{"));
-            awaitHeldBytes(bytes -> bytes > 0);
+            awaitBufferedBytes(bytes -> bytes > 0);
             api.put("/v1/tokens/anonymous", "{\"roles\":[\"admin\"]}");
             assertThat(client.send("}").receive().status()).isEqualTo(200);
         }
     }
 
     private static byte[] gzip(int members, int bytesEach) throws IOException {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
         for (int i = 0; i < members; i++) {
-            try (GZIPOutputStream member = new GZIPOutputStream(all)) {
+            try (GZIPOutputStream member = new GZIPOutputStream(compressed)) {
                 member.write(ok(bytesEach).body());
             }
         }
-        return all.toByteArray();
+        return compressed.toByteArray();
     }
 
     private Response sendGzipped(byte[] body) {
@@ -311,19 +313,30 @@ class DynamoEndpointTest {
         assertError(sendGzipped(ok(100).body()), 400, "Validation");
         assertError(sendGzipped(gzip(20_000, 0)), 400, "Validation");
         assertThat(requests).hasSize(1);
-        awaitHeldBytes(bytes -> bytes == 0);
+        awaitBufferedBytes(bytes -> bytes == 0);
     }
 
     @Test
     void anAccessKeyNeedsATokenAndTheKeyFile() {
         String path = "/v1/caller/access-key";
         assertThat(api.request("GET", path).status()).isEqualTo(409);
-        assertThat(api.request("GET", path, bearer(api, "ops")).json().path("accessKeyId").asText())
+        assertThat(
+                        api.request("GET", path, createAdminTokenHeader(api, "ops"))
+                                .json()
+                                .path("accessKeyId")
+                                .asText())
                 .isEqualTo("ops");
-        try (ApiServer keyless = start(Secrets.NONE)) {
-            assertThat(keyless.request("GET", path, bearer(keyless, "ops")).text())
+        try (ApiServer serverWithoutKeyFile = start(Secrets.NONE)) {
+            assertThat(
+                            serverWithoutKeyFile
+                                    .request(
+                                            "GET",
+                                            path,
+                                            createAdminTokenHeader(serverWithoutKeyFile, "ops"))
+                                    .text())
                     .contains("dynamodb.key-file");
-            assertThat(send(keyless, wronglySigned("ops")).text()).contains("dynamodb.key-file");
+            assertThat(send(serverWithoutKeyFile, wronglySigned("ops")).text())
+                    .contains("dynamodb.key-file");
         }
     }
 
@@ -344,9 +357,9 @@ class DynamoEndpointTest {
             call("GetItem", HOST);
             database =
                     listener -> {
-                        assertThat(requests.getLast().isAllowed().test(Grant.Role.ADMIN, "orders"))
+                        assertThat(requests.getLast().hasRole().test(Grant.Role.ADMIN, "orders"))
                                 .isTrue();
-                        requests.getLast().auditStart().accept(() -> listener.accept(ok(2)));
+                        requests.getLast().auditLogger().accept(() -> listener.accept(ok(2)));
                     };
             call("DeleteTable", HOST);
             assertThat(lines.poll(20, TimeUnit.SECONDS)).isEqualTo("begins DeleteTable orders");

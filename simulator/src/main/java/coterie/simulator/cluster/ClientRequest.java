@@ -19,54 +19,57 @@ final class ClientRequest {
 
     private final SimulatedCluster cluster;
     private final SimulatedProcess process;
-    private final String what;
-    private final long sinceNanos;
+    private final String description;
+    private final long startNanos;
     private final long timeoutNanos;
-    private final Topology rings;
-    private boolean answered;
+    private final Topology topologyAtStart;
+    private boolean hasResponse;
 
     ClientRequest(
-            SimulatedCluster cluster, SimulatedProcess process, String what, long timeoutNanos) {
+            SimulatedCluster cluster,
+            SimulatedProcess process,
+            String description,
+            long timeoutNanos) {
         this.cluster = cluster;
         this.process = process;
-        this.what = what;
-        this.sinceNanos = cluster.schedule().now();
+        this.description = description;
+        this.startNanos = cluster.scheduler().now();
         this.timeoutNanos = timeoutNanos;
-        this.rings = cluster.topology();
-        process.unanswered().add(this);
-        cluster.schedule().note("ask " + process.self(), what);
+        this.topologyAtStart = cluster.topology();
+        process.pendingRequests().add(this);
+        cluster.scheduler().trace("ask " + process.self(), description);
     }
 
     /** A listener that checks, and hands the first answer on. */
-    <T> Consumer<T> answer(Consumer<T> listener) {
+    <T> Consumer<T> withResponseChecks(Consumer<T> listener) {
         return outcome -> {
-            cluster.schedule().note("answer to " + what, describe(outcome));
-            cluster.findings()
+            cluster.scheduler().trace("answer to " + description, describe(outcome));
+            cluster.violations()
                     .require(
-                            !answered,
+                            !hasResponse,
                             Rule.ANSWERED_ONCE,
                             this + " was answered again: " + outcome);
-            cluster.findings()
+            cluster.violations()
                     .require(
                             process.isAlive(),
                             Rule.ANSWERED_ONCE,
                             this + " was answered by a dead process");
-            cluster.findings()
+            cluster.violations()
                     .require(
                             !isLate(), Rule.ANSWERED_ONCE, this + " was answered late: " + outcome);
-            process.unanswered().remove(this);
-            if (!answered) {
-                answered = true;
-                cluster.answered(outcome instanceof Failure);
+            process.pendingRequests().remove(this);
+            if (!hasResponse) {
+                hasResponse = true;
+                cluster.recordResponse(outcome instanceof Failure);
                 listener.accept(outcome);
             }
         };
     }
 
     /** Runs the task if the process dies before it has answered. */
-    void ifNeverAnswered(Runnable task) {
+    void onDeathWithoutResponse(Runnable task) {
         process.onDeath(() -> {
-            if (!answered) {
+            if (!hasResponse) {
                 task.run();
             }
         });
@@ -74,9 +77,9 @@ final class ClientRequest {
 
     /** The time runs from when the node takes the request, which it cannot while it stalls. */
     boolean isLate() {
-        long taken = Math.max(sinceNanos, process.stalledUntilNanos());
-        long timeLeft = process.machine().clock().realNanos(timeoutNanos);
-        return cluster.schedule().now() > taken + timeLeft + GRACE_NANOS;
+        long acceptedNanos = Math.max(startNanos, process.stalledUntilNanos());
+        long realTimeoutNanos = process.machine().clock().toRealNanos(timeoutNanos);
+        return cluster.scheduler().now() > acceptedNanos + realTimeoutNanos + GRACE_NANOS;
     }
 
     /** In words that are the same in every run. */
@@ -95,16 +98,21 @@ final class ClientRequest {
     }
 
     /** The newest rings when it began. */
-    Topology rings() {
-        return rings;
+    Topology topologyAtStart() {
+        return topologyAtStart;
     }
 
-    long sinceNanos() {
-        return sinceNanos;
+    long startNanos() {
+        return startNanos;
     }
 
     @Override
     public String toString() {
-        return what + " at " + process.self() + " since " + sinceNanos / Scenario.MILLIS + " ms";
+        return description
+                + " at "
+                + process.self()
+                + " since "
+                + startNanos / Scenario.MILLIS
+                + " ms";
     }
 }

@@ -16,104 +16,108 @@ import java.util.List;
 final class ConvergenceChecker {
 
     /** After which all replicas are equal, rounds of anti-entropy following each other. */
-    static final long LONGEST_NANOS = 90_000 * Scenario.MILLIS;
+    static final long TIMEOUT_NANOS = 90_000 * Scenario.MILLIS;
 
     private static final long ROUND_NANOS = 5_000 * Scenario.MILLIS;
 
     /** Rounds in which nothing may be repaired any more. */
-    private static final int QUIET_ROUNDS = 2;
+    private static final int ROUNDS_AFTER_CONVERGENCE = 2;
 
     private final SimulatedCluster cluster;
-    private final Runnable then;
-    private long untilNanos;
-    private boolean hadRotted;
+    private final Runnable onDone;
+    private long deadlineNanos;
+    private boolean hadCorruption;
 
     /**
-     * @param then runs when it has come to its end, well or not
+     * @param onDone runs when it has come to its end, well or not
      */
-    ConvergenceChecker(SimulatedCluster cluster, Runnable then) {
+    ConvergenceChecker(SimulatedCluster cluster, Runnable onDone) {
         this.cluster = cluster;
-        this.then = then;
-        this.untilNanos = cluster.schedule().now() + LONGEST_NANOS;
+        this.onDone = onDone;
+        this.deadlineNanos = cluster.scheduler().now() + TIMEOUT_NANOS;
     }
 
     /** Begins while there is trouble for so long; what is promised counts from its end. */
-    void startDuring(long troubleNanos) {
-        long endsAt = cluster.schedule().now() + troubleNanos;
-        untilNanos += troubleNanos;
-        roundUntil(endsAt);
+    void startDuringFailures(long failureDurationNanos) {
+        long failuresEndNanos = cluster.scheduler().now() + failureDurationNanos;
+        deadlineNanos += failureDurationNanos;
+        runRoundsUntil(failuresEndNanos);
     }
 
-    private void roundUntil(long nanos) {
-        if (cluster.schedule().now() > nanos + ROUND_NANOS) {
+    private void runRoundsUntil(long nanos) {
+        if (cluster.scheduler().now() > nanos + ROUND_NANOS) {
             start();
         } else {
-            round(() -> roundUntil(nanos));
+            runRound(() -> runRoundsUntil(nanos));
         }
     }
 
     void start() {
-        String left = whatIsLeft();
-        if (left.isEmpty()) {
-            hadRotted = hasRotted();
+        String divergence = describeDivergence();
+        if (divergence.isEmpty()) {
+            hadCorruption = hasCorruption();
             // A repair may have made them equal whose end is still on its way to whoever began it.
-            round(() -> beQuiet(QUIET_ROUNDS, repaired()));
-        } else if (cluster.schedule().now() < untilNanos) {
-            round(this::start);
+            runRound(() ->
+                    runRoundsExpectingNoRepairs(ROUNDS_AFTER_CONVERGENCE, repairedKeyCount()));
+        } else if (cluster.scheduler().now() < deadlineNanos) {
+            runRound(this::start);
         } else {
-            cluster.findings().broken(Rule.REPLICAS_CONVERGE, left);
-            then.run();
+            cluster.violations().report(Rule.REPLICAS_CONVERGE, divergence);
+            onDone.run();
         }
     }
 
-    private void round(Runnable next) {
+    private void runRound(Runnable next) {
         cluster.processes()
-                .forEach(process -> process.run(() -> process.node().repair().startRound(_ -> {})));
-        cluster.schedule().after(ROUND_NANOS, "round", next);
+                .forEach(process ->
+                        process.runIfAlive(() -> process.node().repair().startRound(_ -> {})));
+        cluster.scheduler().after(ROUND_NANOS, "round", next);
     }
 
-    private void beQuiet(int rounds, int repairedBefore) {
+    private void runRoundsExpectingNoRepairs(int rounds, int repairedBefore) {
         if (rounds == 0) {
-            int repaired = repaired() - repairedBefore;
-            cluster.findings()
+            int repaired = repairedKeyCount() - repairedBefore;
+            cluster.violations()
                     .require(
-                            repaired == 0 || hadRotted,
+                            repaired == 0 || hadCorruption,
                             Rule.REPAIR_COMES_TO_REST,
                             repaired + " keys were repaired though all replicas were equal");
-            then.run();
+            onDone.run();
         } else {
-            round(() -> beQuiet(rounds - 1, repairedBefore));
+            runRound(() -> runRoundsExpectingNoRepairs(rounds - 1, repairedBefore));
         }
     }
 
     /** What is found to have rotted is repaired whenever it is found. */
-    private boolean hasRotted() {
+    private boolean hasCorruption() {
         return cluster.scenario().keys().stream()
                 .anyMatch(key ->
                         cluster.machines().stream()
-                                .anyMatch(machine -> !machine.durably(key).verified()));
+                                .anyMatch(machine -> !machine.durableRecord(key).verified()));
     }
 
-    private int repaired() {
-        return cluster.marks().getOrDefault(Event.KEY_REPAIRED, 0);
+    private int repairedKeyCount() {
+        return cluster.eventCounts().getOrDefault(Event.KEY_REPAIRED, 0);
     }
 
     /** What still keeps the replicas from being equal, or nothing. */
-    private String whatIsLeft() {
+    private String describeDivergence() {
         for (Machine machine : cluster.machines()) {
             if (machine.process() == null) {
                 return machine.id() + " does not run";
             }
-            if (!machine.disks().owed().isEmpty() || machine.disks().haveForgotten()) {
-                return machine.id() + " still owes comparisons: " + machine.disks().owed();
+            if (!machine.disks().pendingRepairs().isEmpty() || machine.disks().needRecovery()) {
+                return machine.id()
+                        + " still owes comparisons: "
+                        + machine.disks().pendingRepairs();
             }
         }
         for (Key key : cluster.scenario().keys()) {
-            List<RecordLookup> replicas = replicas(key);
+            List<RecordLookup> replicas = replicaRecords(key);
             boolean equal =
                     replicas.stream()
                             .filter(RecordLookup::verified)
-                            .allMatch(held -> isEqual(replicas.getFirst(), held));
+                            .allMatch(lookup -> isEqual(replicas.getFirst(), lookup));
             if (!equal && replicas.getFirst().verified()) {
                 return "the replicas of " + key + " hold " + replicas;
             }
@@ -125,26 +129,28 @@ final class ConvergenceChecker {
      * What those hold that should, by the largest N that any of them knows; first what is sure. A
      * record that has rotted may wait for the scrub, or for somebody who reads it.
      */
-    private List<RecordLookup> replicas(Key key) {
-        List<RecordLookup> all = new ArrayList<>();
-        int copies = 1;
-        for (NodeId node : cluster.primaries(key, StoredRecord.MAX_COPIES)) {
-            RecordLookup held = cluster.machine(node).durably(key);
-            all.add(held);
-            copies =
-                    held instanceof RecordLookup.Found(var record)
-                            ? Math.max(copies, record.copies())
-                            : copies;
+    private List<RecordLookup> replicaRecords(Key key) {
+        List<RecordLookup> lookups = new ArrayList<>();
+        int replicaCount = 1;
+        for (NodeId node : cluster.primaries(key, StoredRecord.MAX_REPLICA_COUNT)) {
+            RecordLookup lookup = cluster.machine(node).durableRecord(key);
+            lookups.add(lookup);
+            replicaCount =
+                    lookup instanceof RecordLookup.Found(var record)
+                            ? Math.max(replicaCount, record.replicaCount())
+                            : replicaCount;
         }
-        List<RecordLookup> replicas = new ArrayList<>(all.subList(0, Math.min(copies, all.size())));
-        replicas.sort(Comparator.comparing(held -> !held.verified()));
+        List<RecordLookup> replicas =
+                new ArrayList<>(lookups.subList(0, Math.min(replicaCount, lookups.size())));
+        replicas.sort(Comparator.comparing(lookup -> !lookup.verified()));
         return replicas;
     }
 
-    private static boolean isEqual(RecordLookup one, RecordLookup other) {
-        return (one instanceof RecordLookup.Found(var here)
-                        && other instanceof RecordLookup.Found(var there))
-                ? (here.copies() == there.copies() && here.siblings().equals(there.siblings()))
-                : one.equals(other);
+    private static boolean isEqual(RecordLookup first, RecordLookup second) {
+        return (first instanceof RecordLookup.Found(var firstRecord)
+                        && second instanceof RecordLookup.Found(var secondRecord))
+                ? (firstRecord.replicaCount() == secondRecord.replicaCount()
+                        && firstRecord.siblings().equals(secondRecord.siblings()))
+                : first.equals(second);
     }
 }

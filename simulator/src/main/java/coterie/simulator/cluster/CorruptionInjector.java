@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class CorruptionInjector {
 
-    private static final long REPRIEVE_NANOS = 8_000 * Scenario.MILLIS;
+    private static final long COOLDOWN_NANOS = 8_000 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
-    private final Map<Victim, Long> sparedUntil = new TreeMap<>();
+    private final Map<Victim, Long> cooldownEndNanos = new TreeMap<>();
 
     CorruptionInjector(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
@@ -55,19 +55,19 @@ final class CorruptionInjector {
     }
 
     /** Damages one record or hint, if there is one that may be. Returns whether there was. */
-    boolean strike() {
+    boolean corruptOne() {
         List<Victim> records = new ArrayList<>();
         List<Victim> hints = new ArrayList<>();
         for (Key key : cluster.scenario().keys()) {
             for (Machine machine : cluster.machines()) {
                 for (NodeId target : cluster.nodes()) {
                     Victim victim = new Victim(machine.id(), target, key);
-                    if (isSpared(victim)) {
+                    if (isInCooldown(victim)) {
                         continue;
                     }
-                    if (victim.isHint() && mayRot(machine.disks().hint(target, key), key)) {
+                    if (victim.isHint() && canCorrupt(machine.disks().hint(target, key), key)) {
                         hints.add(victim);
-                    } else if (!victim.isHint() && mayRot(machine, key)) {
+                    } else if (!victim.isHint() && canCorrupt(machine, key)) {
                         records.add(victim);
                     }
                 }
@@ -79,25 +79,25 @@ final class CorruptionInjector {
             return false;
         }
         Victim victim = victims.get(random.nextInt(victims.size()));
-        sparedUntil.put(victim, cluster.schedule().now() + REPRIEVE_NANOS);
+        cooldownEndNanos.put(victim, cluster.scheduler().now() + COOLDOWN_NANOS);
         if (pickHint) {
-            cluster.machine(victim.node()).damageHint(victim.target(), victim.key());
+            cluster.machine(victim.node()).corruptHint(victim.target(), victim.key());
         } else {
-            cluster.machine(victim.node()).damage(victim.key());
+            cluster.machine(victim.node()).corruptRecord(victim.key());
         }
         return true;
     }
 
-    private boolean isSpared(Victim victim) {
-        return sparedUntil.getOrDefault(victim, 0L) > cluster.schedule().now();
+    private boolean isInCooldown(Victim victim) {
+        return cooldownEndNanos.getOrDefault(victim, 0L) > cluster.scheduler().now();
     }
 
-    private boolean mayRot(@Nullable Hint hint, Key key) {
-        return hint != null && cluster.keptHints().isBrought(key, hint.record());
+    private boolean canCorrupt(@Nullable Hint hint, Key key) {
+        return hint != null && cluster.hintChecker().isVerifiedOnPrimary(key, hint.record());
     }
 
-    private boolean mayRot(Machine machine, Key key) {
-        return machine.durably(key) instanceof RecordLookup.Found found
+    private boolean canCorrupt(Machine machine, Key key) {
+        return machine.durableRecord(key) instanceof RecordLookup.Found found
                 && hasCopyElsewhere(machine, key, found);
     }
 
@@ -105,12 +105,13 @@ final class CorruptionInjector {
         return cluster.machines().stream()
                 .filter(other -> other != machine)
                 .filter(other ->
-                        !cluster.scenario().turnover().agreed()
-                                || cluster.isToHold(other, key, found.record().copies()))
-                .map(other -> other.durably(key))
-                .anyMatch(held ->
-                        held.verified()
-                                && held.siblings()
+                        !cluster.scenario().churn().hasMetadataLog()
+                                || cluster.isPrimaryInAllRings(
+                                        other, key, found.record().replicaCount()))
+                .map(other -> other.durableRecord(key))
+                .anyMatch(lookup ->
+                        lookup.verified()
+                                && lookup.siblings()
                                         .context()
                                         .covers(found.record().siblings().context()));
     }

@@ -9,23 +9,23 @@ public enum CoverageEvent {
     COMMIT_FAILED,
     /** The disk said that a commit failed, and had stored it. */
     FAILED_COMMIT_STORED,
-    RECORD_ROTTED,
-    HINT_ROTTED,
+    RECORD_CORRUPTED,
+    HINT_CORRUPTED,
     /** A record rotted while the healed cluster brought its replicas together. */
-    RECORD_ROTTED_DURING_REPAIR,
+    RECORD_CORRUPTED_DURING_REPAIR,
     /** The network was cut while the healed cluster brought its replicas together. */
-    CUT_DURING_REPAIR,
+    PARTITION_DURING_REPAIR,
     /** A node that kept hints crashed with them. */
     CRASHED_WITH_HINTS,
     DISK_LOST,
     /** A disk was lost, with hints on it. */
     HINTS_LOST_WITH_DISK,
     /** A disk became what it had been some time before. */
-    DISK_PUT_BACK,
+    DISK_ROLLED_BACK,
     /** A node asked for an exchange that cannot be. */
-    NONSENSE_ASKED,
+    INVALID_REPAIR_REQUEST,
     /** A node answered an exchange with what cannot be. */
-    GARBAGE_ANSWERED,
+    INVALID_REPAIR_REPLY,
     /** Several replicas lost records, each other ones, without a trace. */
-    RECORDS_LOST_AT_SEVERAL
+    RECORDS_LOST_ON_SEVERAL_REPLICAS
 }

@@ -33,13 +33,13 @@ final class DiskRollbacks {
     private final SimulatedCluster cluster;
     private final DiskWipes wipes;
     private final SplittableRandom random;
-    private @Nullable Machine copied;
-    private List<SimulatedDisk> copies = List.of();
-    private byte[] lives = {};
-    private long position;
-    private Set<NodeId> members = Set.of();
-    private @Nullable StateDisk metadataLog;
-    private Map<Key, BitSet> gone = new TreeMap<>();
+    private @Nullable Machine copiedMachine;
+    private List<SimulatedDisk> diskCopies = List.of();
+    private byte[] encodedRunHistory = {};
+    private long copiedCommitPosition;
+    private Set<NodeId> membersAtCopy = Set.of();
+    private @Nullable StateDisk metadataLogCopy;
+    private Map<Key, BitSet> obsoleteWritesAtCopy = new TreeMap<>();
 
     DiskRollbacks(SimulatedCluster cluster, DiskWipes wipes, SplittableRandom random) {
         this.cluster = cluster;
@@ -48,24 +48,26 @@ final class DiskRollbacks {
     }
 
     /** Puts back a copy, and the machine is down then; or makes one, or does nothing: null. */
-    @Nullable Machine strike() {
-        Machine machine = copied;
+    @Nullable Machine backUpOrRestore() {
+        Machine machine = copiedMachine;
         if (machine == null) {
-            copy();
+            backUpRandomMachine();
             return null;
         }
-        copied = null;
-        List<Integer> shards = IntStream.range(0, machine.shards()).boxed().toList();
-        if (!mayReturn() || !wipes.isCovered(machine, shards) || !cluster.hasMajorityBut(machine)) {
+        copiedMachine = null;
+        List<Integer> shards = IntStream.range(0, machine.shardCount()).boxed().toList();
+        if (!canRestore()
+                || !wipes.isLossTolerable(machine, shards)
+                || !cluster.hasMajorityWithout(machine)) {
             return null;
         }
         machine.crash();
-        machine.putBack(copies, lives);
-        if (metadataLog != null) {
-            machine.keepAgreement(metadataLog);
-            cluster.chronicle().beginsAnew(machine.id());
+        machine.restore(diskCopies, encodedRunHistory);
+        if (metadataLogCopy != null) {
+            machine.setMetadataLogDisk(metadataLogCopy);
+            cluster.metadataChecker().resetProgress(machine.id());
         }
-        cluster.scenario().keys().forEach(key -> cluster.promises(key).countOnNoQuorum());
+        cluster.scenario().keys().forEach(key -> cluster.guarantees(key).invalidateQuorums());
         return machine;
     }
 
@@ -74,88 +76,93 @@ final class DiskRollbacks {
      * and restored file by file once one other member remembers more, whether or not that member
      * runs. Until the copy has been checked, no other machine loses its disk.
      */
-    @Nullable Machine strikeWhereOneRemembers() {
-        Machine machine = copied;
+    @Nullable Machine backUpOrRestoreIfDetectable() {
+        Machine machine = copiedMachine;
         if (machine == null) {
-            copy();
+            backUpRandomMachine();
             return null;
         }
         List<Machine> others =
                 cluster.machines().stream()
-                        .filter(one -> one != machine && !one.isRetired())
+                        .filter(other -> other != machine && !other.isRetired())
                         .toList();
-        if (machine.isRetired() || metadataLog == null) {
-            copied = null;
+        if (machine.isRetired() || metadataLogCopy == null) {
+            copiedMachine = null;
             return null;
         }
-        if (others.stream().anyMatch(Machine::hasForgotten)
-                || others.stream().noneMatch(other -> remembersMore(other, machine))) {
+        if (others.stream().anyMatch(Machine::isRecovering)
+                || others.stream().noneMatch(other -> canDetectRollback(other, machine))) {
             return null;
         }
-        Machine restored = strike();
+        Machine restored = backUpOrRestore();
         if (restored != null) {
-            restored.copyFiles();
+            restored.changeFileIdentity();
         }
         return restored;
     }
 
     /** A witness must have been a member when the copy was made, or the copy cannot ask it. */
-    private boolean remembersMore(Machine other, Machine machine) {
-        return members.contains(other.id())
-                && !decoded(lives).endedAt(position).include(other.storedLives().of(machine.id()));
+    private boolean canDetectRollback(Machine witness, Machine machine) {
+        return membersAtCopy.contains(witness.id())
+                && !decodeRunHistory(encodedRunHistory)
+                        .withFinalPosition(copiedCommitPosition)
+                        .isConsistentWith(witness.storedRunHistory().latestRunOf(machine.id()));
     }
 
-    private static RunHistory decoded(byte[] lives) {
+    private static RunHistory decodeRunHistory(byte[] encodedRunHistory) {
         try {
-            return RunHistory.decode(lives);
+            return RunHistory.decode(encodedRunHistory);
         } catch (MalformedException e) {
             throw new AssertionError(e);
         }
     }
 
-    private void copy() {
+    private void backUpRandomMachine() {
         List<Machine> machines = cluster.machines();
         Machine machine = machines.get(random.nextInt(machines.size()));
         if (!machine.isRetired()) {
-            cluster.schedule().note("copy", machine.id().value());
-            copied = machine;
-            copies = machine.disks().copies();
-            lives = machine.lives().found();
+            cluster.scheduler().trace("copy", machine.id().value());
+            copiedMachine = machine;
+            diskCopies = machine.disks().copyAll();
+            encodedRunHistory = machine.runHistoryDisk().read();
             SimulatedProcess process = machine.process();
             // A stopped or incomplete copy is told from later states by its lives alone.
-            position =
-                    process == null || machine.disks().haveForgotten()
+            copiedCommitPosition =
+                    process == null || machine.disks().needRecovery()
                             ? Long.MAX_VALUE
-                            : process.engines().stream()
-                                    .mapToLong(one -> one.engine().position() + 1)
+                            : process.shards().stream()
+                                    .mapToLong(shard -> shard.engine().lastCommitNumber() + 1)
                                     .sum();
-            members =
+            membersAtCopy =
                     process == null
-                            ? decoded(lives).others().keySet()
-                            : process.node().agreed().membership().states().keySet();
-            StateDisk agreed = machine.metadataLog();
-            metadataLog = agreed == null ? null : new StateDisk(agreed.found());
-            gone = gone();
+                            ? decodeRunHistory(encodedRunHistory).peerRuns().keySet()
+                            : process.node().metadata().membership().states().keySet();
+            StateDisk logDisk = machine.metadataLogDisk();
+            metadataLogCopy = logDisk == null ? null : new StateDisk(logDisk.read());
+            obsoleteWritesAtCopy = obsoleteWrites();
         }
     }
 
-    private Map<Key, BitSet> gone() {
-        Map<Key, BitSet> all = new TreeMap<>();
-        cluster.scenario().keys().forEach(key -> all.put(key, cluster.history(key).gone()));
-        return all;
+    private Map<Key, BitSet> obsoleteWrites() {
+        Map<Key, BitSet> writesByKey = new TreeMap<>();
+        cluster.scenario()
+                .keys()
+                .forEach(key -> writesByKey.put(key, cluster.history(key).obsoleteWrites()));
+        return writesByKey;
     }
 
     /** Nothing was forgotten since, or is about to be. */
-    private boolean mayReturn() {
-        return gone.equals(gone())
+    private boolean canRestore() {
+        return obsoleteWritesAtCopy.equals(obsoleteWrites())
                 && cluster.scenario().keys().stream()
                         .allMatch(key ->
                                 cluster.machines().stream()
-                                        .noneMatch(machine -> isToGo(machine.durably(key))));
+                                        .noneMatch(machine ->
+                                                awaitsPurge(machine.durableRecord(key))));
     }
 
-    private boolean isToGo(RecordLookup held) {
-        return held instanceof RecordLookup.Found(var record)
-                && Purge.awaits(record, cluster.scenario().keptIdle());
+    private boolean awaitsPurge(RecordLookup lookup) {
+        return lookup instanceof RecordLookup.Found(var record)
+                && Purge.isCandidate(record, cluster.scenario().maxPrunableContextEntries());
     }
 }

@@ -30,19 +30,19 @@ final class DiskWipes {
     }
 
     /** Wipes a machine, if that may be; null if not. The machine is down then. */
-    @Nullable Machine strike() {
+    @Nullable Machine wipeRandomMachine() {
         List<Machine> machines = cluster.machines();
         Machine victim = machines.get(random.nextInt(machines.size()));
         List<Integer> shards =
                 random.nextBoolean()
-                        ? List.of(random.nextInt(victim.shards()))
-                        : IntStream.range(0, victim.shards()).boxed().toList();
-        boolean othersKnow =
-                machines.stream().allMatch(other -> other == victim || !other.hasForgotten());
-        boolean isWhole = shards.size() == victim.shards();
-        if (!othersKnow
-                || !isCovered(victim, shards)
-                || (isWhole && !cluster.hasMajorityBut(victim))) {
+                        ? List.of(random.nextInt(victim.shardCount()))
+                        : IntStream.range(0, victim.shardCount()).boxed().toList();
+        boolean othersRecovered =
+                machines.stream().allMatch(other -> other == victim || !other.isRecovering());
+        boolean wipesAllDisks = shards.size() == victim.shardCount();
+        if (!othersRecovered
+                || !isLossTolerable(victim, shards)
+                || (wipesAllDisks && !cluster.hasMajorityWithout(victim))) {
             return null;
         }
         victim.crash();
@@ -51,49 +51,49 @@ final class DiskWipes {
     }
 
     /** Whether other replicas hold whatever was promised of what stands on these disks. */
-    boolean isCovered(Machine victim, List<Integer> shards) {
-        return isCovered(victim, shards, List.of(victim));
+    boolean isLossTolerable(Machine victim, List<Integer> shards) {
+        return isLossTolerable(victim, shards, List.of(victim));
     }
 
     /** The same if all of these machines are lost together. */
-    boolean isCovered(Machine victim, List<Integer> shards, List<Machine> lost) {
+    boolean isLossTolerable(Machine victim, List<Integer> shards, List<Machine> lostMachines) {
         return cluster.scenario().keys().stream()
                 .filter(key -> shards.contains(victim.disks().shardOf(key)))
-                .allMatch(key -> isCovered(victim, key, lost));
+                .allMatch(key -> isLossTolerable(victim, key, lostMachines));
     }
 
     /** By those who are to hold it by each ring in force: others may be about to drop it. */
-    private boolean isCovered(Machine victim, Key key, List<Machine> lost) {
+    private boolean isLossTolerable(Machine victim, Key key, List<Machine> lostMachines) {
         KeyHistory history = cluster.history(key);
-        BitSet only = held(victim, key);
-        only.and(cluster.promises(key).made());
+        BitSet unreplicated = storedWrites(victim, key);
+        unreplicated.and(cluster.guarantees(key).guaranteedWrites());
         for (Machine other : cluster.machines()) {
-            if (!lost.contains(other)
-                    && other.durably(key) instanceof RecordLookup.Found(var record)
+            if (!lostMachines.contains(other)
+                    && other.durableRecord(key) instanceof RecordLookup.Found(var record)
                     && record.verified()
-                    && cluster.isToHold(other, key, record.copies())) {
-                only.andNot(history.extension(record.siblings().context()));
+                    && cluster.isPrimaryInAllRings(other, key, record.replicaCount())) {
+                unreplicated.andNot(history.writesCoveredBy(record.siblings().context()));
             }
         }
-        return history.stillDue(only).isEmpty();
+        return history.withoutPurged(unreplicated).isEmpty();
     }
 
-    private BitSet held(Machine machine, Key key) {
+    private BitSet storedWrites(Machine machine, Key key) {
         KeyHistory history = cluster.history(key);
-        List<BitSet> all = new ArrayList<>();
-        all.add(history.extension(machine.durably(key).siblings().context()));
-        for (NodeId target : cluster.targets()) {
+        List<BitSet> writeSets = new ArrayList<>();
+        writeSets.add(history.writesCoveredBy(machine.durableRecord(key).siblings().context()));
+        for (NodeId target : cluster.nodesIncludingRetired()) {
             Hint hint = machine.disks().hint(target, key);
             if (hint != null) {
-                all.add(history.extension(hint.record().siblings().context()));
+                writeSets.add(history.writesCoveredBy(hint.record().siblings().context()));
             }
         }
-        return all.stream()
+        return writeSets.stream()
                 .reduce(
                         new BitSet(),
-                        (one, other) -> {
-                            one.or(other);
-                            return one;
+                        (union, writes) -> {
+                            union.or(writes);
+                            return union;
                         });
     }
 }

@@ -42,7 +42,7 @@ final class Disks {
         return disks.get(shard);
     }
 
-    int shards() {
+    int shardCount() {
         return disks.size();
     }
 
@@ -57,22 +57,22 @@ final class Disks {
     }
 
     /** What all of them hold now. */
-    List<SimulatedDisk> copies() {
+    List<SimulatedDisk> copyAll() {
         return disks.stream().map(SimulatedDisk::copy).toList();
     }
 
     /** Puts such copies in their place. */
-    void putBack(List<SimulatedDisk> copies) {
+    void restore(List<SimulatedDisk> copies) {
         for (int shard = 0; shard < copies.size(); shard++) {
             disks.set(shard, copies.get(shard));
         }
     }
 
     /** What the machine holds of the key as a replica. */
-    RecordLookup own(Key key) {
+    RecordLookup readRecord(Key key) {
         byte[] record =
                 diskOf(key)
-                        .found(ShardTable.RECORDS)
+                        .recoverableRows(ShardTable.RECORDS)
                         .get(KeyCodec.recordKey(partitioner.of(key), key));
         if (record == null) {
             return RecordLookup.Missing.MISSING;
@@ -80,17 +80,17 @@ final class Disks {
         try {
             return new RecordLookup.Found(RecordCodec.decode(ByteBuffer.wrap(record)));
         } catch (MalformedException _) {
-            return RecordLookup.Damaged.DAMAGED;
+            return RecordLookup.Corrupt.CORRUPT;
         }
     }
 
     /** Whether something is kept of the key for another node that cannot be read. */
-    boolean isRottenHint(NodeId target, Key key) {
+    boolean hasCorruptHint(NodeId target, Key key) {
         return hintRow(target, key) != null && hint(target, key) == null;
     }
 
     private byte @Nullable [] hintRow(NodeId target, Key key) {
-        NavigableMap<byte[], byte[]> hints = diskOf(key).found(ShardTable.HINTS);
+        NavigableMap<byte[], byte[]> hints = diskOf(key).recoverableRows(ShardTable.HINTS);
         if (hints.isEmpty()) {
             return null;
         }
@@ -110,74 +110,81 @@ final class Disks {
     }
 
     /** Whether the disk of its partition has it noted that it is owed. */
-    boolean owes(PendingRepair owed) {
+    boolean hasPendingRepair(PendingRepair pendingRepair) {
         Output out = new Output();
-        PendingRepairCodec.encode(out, owed);
-        int shard = new ShardMap(disks.size()).shardOf(owed.partition());
-        return disks.get(shard).found(ShardTable.OWED).containsKey(out.toBytes());
+        PendingRepairCodec.encode(out, pendingRepair);
+        int shard = new ShardMap(disks.size()).shardOf(pendingRepair.partition());
+        return disks.get(shard)
+                .recoverableRows(ShardTable.PENDING_REPAIRS)
+                .containsKey(out.toBytes());
     }
 
     /** Whether any of them was empty when it was taken into use, and all is not compared since. */
-    boolean haveForgotten() {
+    boolean needRecovery() {
         return disks.stream()
                 .anyMatch(disk ->
-                        disk.isStartedEmpty()
-                                || disk.found(ShardTable.OWED).keySet().stream()
-                                        .anyMatch(Disks::isOfEmptyStart));
+                        disk.mayHaveLostData()
+                                || disk
+                                        .recoverableRows(ShardTable.PENDING_REPAIRS)
+                                        .keySet()
+                                        .stream()
+                                        .anyMatch(Disks::isEmptyStartRepair));
     }
 
-    private static boolean isOfEmptyStart(byte[] owed) {
-        return decoded(owed).reason() == PendingRepair.Reason.EMPTY_START;
+    private static boolean isEmptyStartRepair(byte[] encodedRepair) {
+        return decodeRepair(encodedRepair).reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS;
     }
 
-    private static PendingRepair decoded(byte[] owed) {
+    private static PendingRepair decodeRepair(byte[] encodedRepair) {
         try {
-            return PendingRepairCodec.decode(ByteBuffer.wrap(owed));
+            return PendingRepairCodec.decode(ByteBuffer.wrap(encodedRepair));
         } catch (MalformedException malformed) {
             throw new IllegalStateException(malformed);
         }
     }
 
     /** All that is noted as owed. */
-    List<PendingRepair> owed() {
+    List<PendingRepair> pendingRepairs() {
         return disks.stream()
-                .flatMap(disk -> disk.found(ShardTable.OWED).keySet().stream())
-                .map(Disks::decoded)
+                .flatMap(disk -> disk.recoverableRows(ShardTable.PENDING_REPAIRS).keySet().stream())
+                .map(Disks::decodeRepair)
                 .toList();
     }
 
     /** How many hints all disks keep, for anybody. */
-    int hints() {
-        return disks.stream().mapToInt(disk -> disk.found(ShardTable.HINT_ORDER).size()).sum();
+    int hintCount() {
+        return disks.stream()
+                .mapToInt(disk -> disk.recoverableRows(ShardTable.HINT_ORDER).size())
+                .sum();
     }
 
     /**
      * Whether a replica's record has the write and knows of so many copies, or has had them, as far
      * as the disk can tell.
      */
-    boolean owns(Key key, Dot dot, int copies) {
-        RecordLookup held = own(key);
-        return !held.verified()
-                || (held instanceof RecordLookup.Found found
-                        && found.record().copies() >= copies
-                        && held.siblings().context().covers(dot));
+    boolean hasWriteInRecord(Key key, Dot dot, int replicaCount) {
+        RecordLookup lookup = readRecord(key);
+        return !lookup.verified()
+                || (lookup instanceof RecordLookup.Found found
+                        && found.record().replicaCount() >= replicaCount
+                        && lookup.siblings().context().covers(dot));
     }
 
     /** Whether a hint for the node has the write and knows of so many copies. */
-    boolean keeps(NodeId target, Key key, Dot dot, int copies) {
+    boolean hasWriteInHint(NodeId target, Key key, Dot dot, int replicaCount) {
         Hint hint = hint(target, key);
         return hint != null
-                && hint.record().copies() >= copies
+                && hint.record().replicaCount() >= replicaCount
                 && hint.record().siblings().context().covers(dot);
     }
 
     /** Damages the record of the key. Returns whether there was one. */
-    boolean damage(Key key) {
+    boolean corruptRecord(Key key) {
         return diskOf(key).corrupt(partitioner.of(key), key);
     }
 
     /** Damages what is kept of the key for a node. Returns whether there was anything. */
-    boolean damageHint(NodeId target, Key key) {
+    boolean corruptHint(NodeId target, Key key) {
         return diskOf(key).corruptHint(target, key);
     }
 
@@ -185,9 +192,9 @@ final class Disks {
      * Loses the record of the key, and the saved Merkle trees that count it. Returns whether there
      * was one.
      */
-    boolean lose(Key key) {
+    boolean loseRecord(Key key) {
         diskOf(key).loseTrees();
-        return diskOf(key).lose(partitioner.of(key), key);
+        return diskOf(key).loseRecord(partitioner.of(key), key);
     }
 
     private SimulatedDisk diskOf(Key key) {
@@ -195,7 +202,7 @@ final class Disks {
     }
 
     /** Ends all that troubles them. */
-    void mend() {
-        disks.forEach(SimulatedDisk::mend);
+    void clearFaults() {
+        disks.forEach(SimulatedDisk::clearFaults);
     }
 }

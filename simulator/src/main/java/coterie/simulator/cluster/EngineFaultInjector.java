@@ -4,7 +4,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Hint;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.storage.HintScan;
 import coterie.storage.Merge;
 import coterie.storage.Page;
@@ -12,7 +12,7 @@ import coterie.storage.PendingRepairChange;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.RemoveDeliveredHint;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StoredRecord;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class EngineFaultInjector {
 
     /** How long a tombstone stands where nothing but time decides. */
-    private static final long TOMBSTONE_NANOS = 300 * Scenario.MILLIS;
+    private static final long EARLY_PURGE_DELAY_NANOS = 300 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
     private final Machine machine;
@@ -49,12 +49,13 @@ final class EngineFaultInjector {
     }
 
     /** An engine has been opened. */
-    void opened(StorageEngine engine) {
+    void onOpened(StorageEngine engine) {
         if (fault == PlantedFault.DROPS_HINTS) {
-            for (HintCount count : engine.hintCounts()) {
-                HintScan all = new HintScan(count.target(), 0, Integer.MAX_VALUE, Long.MAX_VALUE);
+            for (HintBacklog count : engine.hintBacklogs()) {
+                HintScan fullScan =
+                        new HintScan(count.target(), 0, Integer.MAX_VALUE, Long.MAX_VALUE);
                 engine.scan(
-                        all,
+                        fullScan,
                         page -> {
                             if (page != null) {
                                 page.entries().forEach(entry -> drop(engine, count, entry));
@@ -64,7 +65,7 @@ final class EngineFaultInjector {
         }
     }
 
-    private static void drop(StorageEngine engine, HintCount count, HintScan.Entry entry) {
+    private static void drop(StorageEngine engine, HintBacklog count, HintScan.Entry entry) {
         ExpectedVersion expected = ExpectedVersion.of(entry.key(), entry.hint().record());
         engine.update(
                 new Slot.Hint(count.target(), entry.key()),
@@ -73,107 +74,118 @@ final class EngineFaultInjector {
     }
 
     /** What the engine is asked in place of this. */
-    Update instead(Slot slot, Update update) {
+    Update alterUpdate(Slot slot, Update update) {
         if (fault == PlantedFault.REMOVES_CHANGED_HINTS
                 && update instanceof RemoveDeliveredHint
-                && slot instanceof Slot.Hint place) {
-            Hint hint = machine.disks().hint(place.target(), place.key());
+                && slot instanceof Slot.Hint hintSlot) {
+            Hint hint = machine.disks().hint(hintSlot.target(), hintSlot.key());
             return hint == null
                     ? update
-                    : new RemoveDeliveredHint(ExpectedVersion.of(place.key(), hint.record()));
+                    : new RemoveDeliveredHint(ExpectedVersion.of(hintSlot.key(), hint.record()));
         }
         return fault == PlantedFault.MERGES_BY_WALL_CLOCK
                         && update instanceof Merge merge
-                        && slot instanceof Slot.Own(Key key)
-                ? byWallClock(merge, machine.durably(key).siblings())
+                        && slot instanceof Slot.LocalReplica(Key key)
+                ? keepLatestSibling(merge, machine.durableRecord(key).siblings())
                 : update;
     }
 
-    private static Update byWallClock(Merge merge, Siblings held) {
-        Siblings both;
+    private static Update keepLatestSibling(Merge merge, Siblings stored) {
+        Siblings merged;
         try {
-            both = held.merge(merge.record().siblings());
+            merged = stored.merge(merge.record().siblings());
         } catch (DivergedException _) {
             return merge;
         }
-        if (both.values().size() < 2) {
+        if (merged.values().size() < 2) {
             return merge;
         }
-        Sibling last =
-                Collections.max(both.values(), Comparator.comparingLong(Sibling::writtenAtMillis));
-        Siblings alone = Siblings.of(both.context(), List.of(last));
-        return new Merge(new SharedRecord(alone, merge.record().copies()), merge.complete());
+        Sibling latest =
+                Collections.max(
+                        merged.values(), Comparator.comparingLong(Sibling::writtenAtMillis));
+        Siblings latestOnly = Siblings.of(merged.context(), List.of(latest));
+        return new Merge(
+                new ReplicatedRecord(latestOnly, merge.record().replicaCount()),
+                merge.coversAllPrimaries());
     }
 
     /** What the node is told that it holds. */
-    RecordLookup trusted(RecordLookup held) {
+    RecordLookup alterLookup(RecordLookup lookup) {
         return fault == PlantedFault.TRUSTS_UNVERIFIED
-                        && held instanceof RecordLookup.Found(StoredRecord record)
+                        && lookup instanceof RecordLookup.Found(StoredRecord record)
                 ? new RecordLookup.Found(
-                        new StoredRecord(record.siblings(), record.copies(), record.actor(), true))
-                : held;
+                        new StoredRecord(
+                                record.siblings(), record.replicaCount(), record.actor(), true))
+                : lookup;
     }
 
     /** What the node is told of its trees. */
-    @Nullable TreeView remembered(TreeQuery query, @Nullable TreeView view) {
+    @Nullable TreeView alterTreeView(TreeQuery query, @Nullable TreeView view) {
         if (view == null || fault != PlantedFault.TRUSTS_STALE_TREES) {
             return view;
         }
         if (view.trusted()) {
-            machine.trees().put(query, view);
+            machine.lastTreeViews().put(query, view);
         }
-        return machine.trees().getOrDefault(query, view);
+        return machine.lastTreeViews().getOrDefault(query, view);
     }
 
     /** What the node is shown of its hints. */
     @SuppressWarnings("unchecked") // the page of a HintScan
-    <P> @Nullable P shown(TableScan<P> scan, @Nullable P page) {
+    <P> @Nullable P alterPage(TableScan<P> scan, @Nullable P page) {
         if (page != null && scan instanceof HintScan && fault == PlantedFault.UNCOUNTS_HINTS) {
             ((Page<HintScan.Entry, Long>) page)
                     .entries()
-                    .replaceAll(EngineFaultInjector::uncounted);
+                    .replaceAll(EngineFaultInjector::markExpirable);
         }
         return page;
     }
 
-    private static HintScan.Entry uncounted(HintScan.Entry entry) {
+    private static HintScan.Entry markExpirable(HintScan.Entry entry) {
         Hint hint = entry.hint();
         return new HintScan.Entry(
-                entry.key(), new Hint(hint.record(), false, hint.sinceMillis(), hint.order()));
+                entry.key(), new Hint(hint.record(), false, hint.createdAtMillis(), hint.order()));
     }
 
     /** Whether the engine never hears of the change, though the node believes so. */
-    boolean forgets(PendingRepairChange change) {
-        return fault == PlantedFault.FORGETS_OWED && change instanceof PendingRepairChange.Note;
+    boolean shouldDrop(PendingRepairChange change) {
+        return fault == PlantedFault.FORGETS_OWED
+                && change instanceof PendingRepairChange.MarkPending;
     }
 
     /** A change of what is owed has become durable. */
-    void changed(PendingRepairChange change, StorageEngine engine) {
+    void onPendingRepairDurable(PendingRepairChange change, StorageEngine engine) {
         if (fault == PlantedFault.SETTLES_UNPAID
-                && change instanceof PendingRepairChange.Note note) {
-            engine.change(new PendingRepairChange.Settle(note.owed(), Long.MAX_VALUE), () -> {});
+                && change instanceof PendingRepairChange.MarkPending markPending) {
+            engine.updatePendingRepairs(
+                    new PendingRepairChange.MarkRepaired(
+                            markPending.pendingRepair(), Long.MAX_VALUE),
+                    () -> {});
         }
     }
 
     /** A replica's record has become durable. */
-    void stored(Slot slot, StoredRecord record, StorageEngine engine) {
-        CausalContext idle = record.siblings().idle();
-        boolean goes =
-                (fault == PlantedFault.COLLECTS_ON_TIME_ALONE && Purge.holdsTombstonesAlone(record))
-                        || (fault == PlantedFault.SHORTENS_ON_TIME_ALONE && !idle.isEmpty());
-        if (goes && slot instanceof Slot.Own) {
+    void onRecordDurable(Slot slot, StoredRecord record, StorageEngine engine) {
+        CausalContext prunableEntries = record.siblings().prunableEntries();
+        boolean purgesEarly =
+                (fault == PlantedFault.COLLECTS_ON_TIME_ALONE && Purge.hasOnlyTombstones(record))
+                        || (fault == PlantedFault.SHORTENS_ON_TIME_ALONE
+                                && !prunableEntries.isEmpty());
+        if (purgesEarly && slot instanceof Slot.LocalReplica) {
             ExpectedVersion version = ExpectedVersion.of(slot.key(), record);
-            Purge collect =
+            Purge purge =
                     fault == PlantedFault.COLLECTS_ON_TIME_ALONE
                             ? new Purge(version)
-                            : new Purge(version, idle);
+                            : new Purge(version, prunableEntries);
             SimulatedProcess process = machine.process();
             if (process != null) {
-                cluster.schedule()
+                cluster.scheduler()
                         .after(
-                                TOMBSTONE_NANOS,
+                                EARLY_PURGE_DELAY_NANOS,
                                 "sabotage",
-                                () -> process.run(() -> engine.update(slot, collect, _ -> {})));
+                                () ->
+                                        process.runIfAlive(
+                                                () -> engine.update(slot, purge, _ -> {})));
             }
         }
     }

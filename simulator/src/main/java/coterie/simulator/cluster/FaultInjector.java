@@ -22,7 +22,7 @@ import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.Change;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.StoredRecord;
 import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 final class FaultInjector {
 
     /** What makes an id one that nobody has seen. */
-    private static final long ANOTHER_ID = 1L << 61;
+    private static final long FRESH_ID_MASK = 1L << 61;
 
     /** Deadlines are longer, probes are not. */
     private static final long LONG_TIMER_NANOS = 1_000 * Scenario.MILLIS;
@@ -51,38 +51,41 @@ final class FaultInjector {
     private final SimulatedCluster cluster;
     private final SimulatedProcess process;
     private final PlantedFault fault;
-    private final RingFaultInjector ofTheRing;
-    private final Map<Long, NodeId> redirected = new TreeMap<>();
-    private final Map<Key, Sibling> firsts = new TreeMap<>();
+    private final RingFaultInjector ringFaults;
+    private final Map<Long, NodeId> primaryByRedirectedId = new TreeMap<>();
+    private final Map<Key, Sibling> firstSentSiblings = new TreeMap<>();
     private boolean coordinating;
 
     FaultInjector(SimulatedCluster cluster, SimulatedProcess process) {
         this.cluster = cluster;
         this.process = process;
         this.fault = cluster.scenario().fault();
-        this.ofTheRing = new RingFaultInjector(cluster, process);
+        this.ringFaults = new RingFaultInjector(cluster, process);
     }
 
     /** What lies in how it changes the ring. */
-    RingFaultInjector ofTheRing() {
-        return ofTheRing;
+    RingFaultInjector ringFaults() {
+        return ringFaults;
     }
 
     /** Runs what sends a write to its replicas. */
-    void coordinate(Runnable sending) {
+    void runAsCoordinator(Runnable task) {
         coordinating = true;
-        sending.run();
+        task.run();
         coordinating = false;
     }
 
     /** What is sent in place of the message, or null if nothing is, and its answer only made up. */
-    @Nullable Message outgoing(NodeId to, Message message) {
+    @Nullable Message alterOutgoing(NodeId to, Message message) {
         return switch (message) {
             case WriteRequest.Replicate replicate
                     when fault == PlantedFault.DROPS_WRITE_BACK && !coordinating -> {
                 Message stored = new PeerReply.Stored(replicate.id(), replicate.epoch());
-                cluster.schedule()
-                        .after(1_000, process.self() + " pretends", () -> process.hear(to, stored));
+                cluster.scheduler()
+                        .after(
+                                1_000,
+                                process.self() + " pretends",
+                                () -> process.deliver(to, stored));
                 yield null;
             }
             case WriteRequest.Replicate replicate when fault == PlantedFault.RESURRECTS ->
@@ -90,27 +93,33 @@ final class FaultInjector {
                             replicate.id(),
                             replicate.epoch(),
                             replicate.key(),
-                            new SharedRecord(
-                                    withFirst(replicate.key(), replicate.record().siblings()),
-                                    replicate.record().copies()),
+                            new ReplicatedRecord(
+                                    resurrectFirstSibling(
+                                            replicate.key(), replicate.record().siblings()),
+                                    replicate.record().replicaCount()),
                             replicate.hintFor(),
                             replicate.timeoutMillis());
-            case PeerReply.Forwarded forwarded
+            case PeerReply.ForwardReply forwarded
                     when fault == PlantedFault.DENIES_FORWARDED
                             && forwarded.outcome() instanceof WriteOutcome.Written ->
-                    new PeerReply.Forwarded(
+                    new PeerReply.ForwardReply(
                             forwarded.id(), forwarded.epoch(), Failure.Overloaded.OVERLOADED);
-            case PeerReply.Forwarded forwarded
+            case PeerReply.ForwardReply forwarded
                     when fault == PlantedFault.INVENTS_EVIDENCE
                             && forwarded.outcome() instanceof WriteOutcome.Written written ->
-                    new PeerReply.Forwarded(forwarded.id(), forwarded.epoch(), invented(written));
-            case WitnessReply life when fault == PlantedFault.ACCUSES_BY_ANY_LIFE ->
-                    new WitnessReply(life.epoch(), life.life(), life.marks(), life.position(), 0);
-            case PeerReply.ReadReply held when fault == PlantedFault.ANSWERS_UNVERIFIED ->
-                    new PeerReply.ReadReply(held.id(), held.epoch(), held.record(), true);
-            case PeerReply.ReadReply held when fault == PlantedFault.DENIES_RECORDS ->
+                    new PeerReply.ForwardReply(
+                            forwarded.id(), forwarded.epoch(), withForgedReceipt(written));
+            case WitnessReply reply when fault == PlantedFault.ACCUSES_BY_ANY_LIFE ->
+                    new WitnessReply(
+                            reply.epoch(), reply.runId(), reply.checkpoint(), reply.position(), 0);
+            case PeerReply.ReadReply reply when fault == PlantedFault.ANSWERS_UNVERIFIED ->
+                    new PeerReply.ReadReply(reply.id(), reply.epoch(), reply.record(), true);
+            case PeerReply.ReadReply reply when fault == PlantedFault.DENIES_RECORDS ->
                     new PeerReply.ReadReply(
-                            held.id(), held.epoch(), new SharedRecord(Siblings.NONE, 0), true);
+                            reply.id(),
+                            reply.epoch(),
+                            new ReplicatedRecord(Siblings.NONE, 0),
+                            true);
             case RepairReply.TreeDigests digests when fault == PlantedFault.DENIES_RECORDS ->
                     new RepairReply.TreeDigests(
                             digests.id(),
@@ -143,79 +152,80 @@ final class FaultInjector {
     }
 
     /** With the first value that this process ever sent, if it has been superseded since. */
-    private Siblings withFirst(Key key, Siblings siblings) {
+    private Siblings resurrectFirstSibling(Key key, Siblings siblings) {
         List<Sibling> values = new ArrayList<>(siblings.values());
         if (!values.isEmpty()) {
-            firsts.putIfAbsent(key, values.getFirst());
+            firstSentSiblings.putIfAbsent(key, values.getFirst());
         }
-        Sibling first = firsts.get(key);
+        Sibling first = firstSentSiblings.get(key);
         if (first != null && !values.contains(first) && siblings.context().covers(first.dot())) {
             values.add(first);
         }
         return Siblings.of(siblings.context(), values);
     }
 
-    private static WriteOutcome invented(WriteOutcome.Written written) {
-        QuorumReceipt evidence = written.evidence();
+    private static WriteOutcome withForgedReceipt(WriteOutcome.Written written) {
+        QuorumReceipt receipt = written.receipt();
         return new WriteOutcome.Written(
                 written.context(),
                 new QuorumReceipt(
                         Collections.nCopies(
-                                evidence.replicas().size(), Target.primary(evidence.coordinator())),
-                        evidence.required(),
-                        evidence.coordinator(),
-                        evidence.epoch()));
+                                receipt.replicas().size(), Target.primary(receipt.coordinator())),
+                        receipt.required(),
+                        receipt.coordinator(),
+                        receipt.epoch()));
     }
 
     /** What a write's coordinator believes that its engine has decided. */
-    Change decided(Change change) {
+    Change alterChange(Change change) {
         return switch (change) {
             case Change.Store store when fault == PlantedFault.CLAIMS_UNSEEN ->
                     new Change.Store(store.record(), store.record().siblings().context());
             case Change.Store store when fault == PlantedFault.FORGETS_CONTEXT ->
                     new Change.Store(store.record(), CausalContext.EMPTY);
             case Change.Store _,
-                    Change.Keep _,
+                    Change.Unchanged _,
                     Change.Remove _,
-                    Change.Differs _,
-                    Change.Dropped _,
+                    Change.VersionMismatch _,
+                    Change.HintDropped _,
                     Change.WriteRejection _ ->
                     change;
         };
     }
 
     /** What the engine is made out to have answered without having been asked, or null. */
-    @Nullable UpdateOutcome unasked(Update update) {
+    @Nullable UpdateOutcome fakeOutcome(Update update) {
         return fault == PlantedFault.IGNORES_MERGES && update instanceof Merge merge
                 ? new UpdateOutcome.Durable(
-                        new Change.Keep(
+                        new Change.Unchanged(
                                 new StoredRecord(
                                         merge.record().siblings(),
-                                        merge.record().copies(),
+                                        merge.record().replicaCount(),
                                         null,
                                         true)))
                 : null;
     }
 
     /** Whether a timer never fires. */
-    boolean losesTimer(long delayNanos) {
+    boolean shouldDropTimer(long delayNanos) {
         return fault == PlantedFault.LOSES_TIMERS && delayNanos > LONG_TIMER_NANOS;
     }
 
     /** After how long a timer really fires. */
-    long timerNanos(long delayNanos) {
+    long alterTimerDelayNanos(long delayNanos) {
         boolean late = fault == PlantedFault.DELAYS_TIMERS && delayNanos > LONG_TIMER_NANOS;
         return late ? 2 * delayNanos : delayNanos;
     }
 
     /** To whom a message really goes. */
-    NodeId target(NodeId to, Message message) {
-        if (fault != PlantedFault.COUNTS_FALLBACK || isInReach(to)) {
+    NodeId alterRecipient(NodeId to, Message message) {
+        if (fault != PlantedFault.COUNTS_FALLBACK || isReachable(to)) {
             return to;
         }
         return switch (message) {
-            case WriteRequest.Replicate replicate -> standIn(to, replicate.id(), replicate.key());
-            case PeerRequest.Read read -> standIn(to, read.id(), read.key());
+            case WriteRequest.Replicate replicate ->
+                    redirectToFallback(to, replicate.id(), replicate.key());
+            case PeerRequest.Read read -> redirectToFallback(to, read.id(), read.key());
             case PeerRequest<?> _,
                     PeerReply _,
                     Gossip _,
@@ -229,49 +239,51 @@ final class FaultInjector {
         };
     }
 
-    private NodeId standIn(NodeId primary, long id, Key key) {
+    private NodeId redirectToFallback(NodeId primary, long id, Key key) {
         PreferenceList list =
                 cluster.scenario()
                         .ring()
                         .preferenceList(cluster.scenario().ring().partitioner().of(key), 3);
         for (NodeId fallback : list.fallbacks()) {
-            if (isInReach(fallback)) {
-                redirected.put(id, primary);
+            if (isReachable(fallback)) {
+                primaryByRedirectedId.put(id, primary);
                 return fallback;
             }
         }
         return primary;
     }
 
-    private boolean isInReach(NodeId node) {
+    private boolean isReachable(NodeId node) {
         Network network = cluster.network();
-        return !network.isCut(process.self(), node)
-                && !network.isCut(node, process.self())
+        return !network.isBlocked(process.self(), node)
+                && !network.isBlocked(node, process.self())
                 && cluster.machine(node).process() != null;
     }
 
     /** From whom the node believes that a message came. */
-    NodeId sender(NodeId from, Message message) {
-        return message instanceof PeerReply ? redirected.getOrDefault(message.id(), from) : from;
+    NodeId alterSender(NodeId from, Message message) {
+        return message instanceof PeerReply
+                ? primaryByRedirectedId.getOrDefault(message.id(), from)
+                : from;
     }
 
     /**
      * What the node hears.
      *
-     * @param again whether the network has delivered it before
+     * @param isDuplicate whether the network has delivered it before
      */
-    Message incoming(Message message, boolean again) {
+    Message alterIncoming(Message message, boolean isDuplicate) {
         if (fault == PlantedFault.FORGETS_FORWARDED
-                && again
+                && isDuplicate
                 && message instanceof WriteRequest.ForwardWrite write) {
             return new WriteRequest.ForwardWrite(
-                    write.id() ^ ANOTHER_ID,
+                    write.id() ^ FRESH_ID_MASK,
                     write.epoch(),
                     write.key(),
-                    write.seen(),
+                    write.context(),
                     write.latestMillis(),
                     write.action(),
-                    write.terms(),
+                    write.quorum(),
                     write.timeoutMillis(),
                     write.isTraced());
         }

@@ -28,120 +28,129 @@ final class HealingPhase {
      * After which a change of the ring has ended, and those that follow from it. A record that had
      * to be verified before it may be dropped is looked at again after up to 75 seconds.
      */
-    static final long CHANGES_END_NANOS = 90_000 * Scenario.MILLIS;
+    static final long RING_CHANGE_TIMEOUT_NANOS = 90_000 * Scenario.MILLIS;
 
     private static final long SETTLE_NANOS = 12_000 * Scenario.MILLIS;
 
     /** After which all hints have been brought to where they belong, or been given up. */
-    private static final long HINTS_END_NANOS = 45_000 * Scenario.MILLIS;
+    private static final long HANDOFF_TIMEOUT_NANOS = 45_000 * Scenario.MILLIS;
 
     /** A round of exchanges and both graces of a collection fit into it. */
-    private static final long FORGETTING_NANOS = 60_000 * Scenario.MILLIS;
+    private static final long PURGE_WAIT_NANOS = 60_000 * Scenario.MILLIS;
 
     /** One run of so many ends with records that are lost silently. */
-    private static final int SHARE_OF_LOSSES = 4;
+    private static final int SILENT_LOSS_ONE_IN = 4;
 
     /** In one run of so many trouble comes back while the replicas are brought together. */
-    private static final int SHARE_OF_AFTERSHOCKS = 4;
+    private static final int REPAIR_FAILURES_ONE_IN = 4;
 
-    private static final long PAUSE_NANOS = 500 * Scenario.MILLIS;
+    private static final long POLL_NANOS = 500 * Scenario.MILLIS;
     private static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
     private static final int MAX_ATTEMPTS = 30;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
-    private final ResponseChecker judge;
-    private final Deque<Key> unread;
-    private final Deque<String> unlisted;
+    private final ResponseChecker checker;
+    private final Deque<Key> keysToRead;
+    private final Deque<String> bucketsToList;
     private boolean done;
 
     HealingPhase(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
-        this.judge = new ResponseChecker(cluster);
-        this.unread = new ArrayDeque<>(cluster.scenario().keys());
-        this.unlisted =
+        this.checker = new ResponseChecker(cluster);
+        this.keysToRead = new ArrayDeque<>(cluster.scenario().keys());
+        this.bucketsToList =
                 new ArrayDeque<>(
                         new TreeSet<>(
                                 cluster.scenario().keys().stream().map(Key::bucket).toList()));
     }
 
     void start() {
-        cluster.schedule().note("healing", "");
-        cluster.heals();
-        cluster.machines().forEach(Machine::mendDisks);
+        cluster.scheduler().trace("healing", "");
+        cluster.beginHealing();
+        cluster.machines().forEach(Machine::clearDiskFaults);
         cluster.machines().forEach(Machine::start);
-        cluster.schedule()
+        cluster.scheduler()
                 .after(
                         SETTLE_NANOS,
                         "settled",
-                        () -> awaitRing(cluster.schedule().now() + CHANGES_END_NANOS));
+                        () ->
+                                awaitRingChange(
+                                        cluster.scheduler().now() + RING_CHANGE_TIMEOUT_NANOS));
     }
 
     /**
      * The change of the ring that is in progress must end, and what is to be dropped be dropped.
      */
-    private void awaitRing(long untilNanos) {
-        Membership now = cluster.chronicle().latest().membership();
-        boolean ended = !cluster.isChanging() && now.dropping().isEmpty();
-        if (!ended && cluster.schedule().now() < untilNanos) {
-            cluster.schedule().after(PAUSE_NANOS, "ring", () -> awaitRing(untilNanos));
+    private void awaitRingChange(long deadlineNanos) {
+        Membership membership = cluster.metadataChecker().latestMetadata().membership();
+        boolean isFinished =
+                !cluster.hasPendingRingChanges() && membership.pendingDrops().isEmpty();
+        if (!isFinished && cluster.scheduler().now() < deadlineNanos) {
+            cluster.scheduler().after(POLL_NANOS, "ring", () -> awaitRingChange(deadlineNanos));
             return;
         }
-        cluster.findings()
+        cluster.violations()
                 .require(
-                        ended,
+                        isFinished,
                         Rule.CHANGES_END,
                         "epoch "
-                                + now.epoch()
+                                + membership.epoch()
                                 + " stays, with "
-                                + now.undertaking()
+                                + membership.pendingChange()
                                 + " under way and dropping "
-                                + now.dropping());
-        awaitHints(cluster.schedule().now() + HINTS_END_NANOS - SETTLE_NANOS);
+                                + membership.pendingDrops());
+        awaitHintDelivery(cluster.scheduler().now() + HANDOFF_TIMEOUT_NANOS - SETTLE_NANOS);
     }
 
-    private void awaitHints(long untilNanos) {
-        int left = cluster.machines().stream().mapToInt(one -> one.disks().hints()).sum();
-        if (left > 0 && cluster.schedule().now() < untilNanos) {
-            cluster.schedule().after(PAUSE_NANOS, "hints", () -> awaitHints(untilNanos));
+    private void awaitHintDelivery(long deadlineNanos) {
+        int remainingHints =
+                cluster.machines().stream().mapToInt(machine -> machine.disks().hintCount()).sum();
+        if (remainingHints > 0 && cluster.scheduler().now() < deadlineNanos) {
+            cluster.scheduler().after(POLL_NANOS, "hints", () -> awaitHintDelivery(deadlineNanos));
             return;
         }
-        cluster.findings().require(left == 0, Rule.HINTS_END_WELL, left + " hints are left");
-        cluster.machines().forEach(cluster.keptHints()::checkAllOf);
-        boolean troubled = !cluster.scenario().troubles().equals(Scenario.NodeFailures.NONE);
-        if (troubled && random.nextInt(SHARE_OF_AFTERSHOCKS) == 0) {
+        cluster.violations()
+                .require(
+                        remainingHints == 0,
+                        Rule.HINTS_END_WELL,
+                        remainingHints + " hints are left");
+        cluster.machines().forEach(cluster.hintChecker()::checkStoredHints);
+        boolean injectsFailures =
+                !cluster.scenario().nodeFailures().equals(Scenario.NodeFailures.NONE);
+        if (injectsFailures && random.nextInt(REPAIR_FAILURES_ONE_IN) == 0) {
             new RepairPhaseNemesis(cluster, random.split()).start();
-            new ConvergenceChecker(cluster, this::linger)
-                    .startDuring(RepairPhaseNemesis.LASTING_NANOS);
+            new ConvergenceChecker(cluster, this::awaitPurges)
+                    .startDuringFailures(RepairPhaseNemesis.DURATION_NANOS);
         } else {
-            new ConvergenceChecker(cluster, this::linger).start();
+            new ConvergenceChecker(cluster, this::awaitPurges).start();
         }
     }
 
     /** Trouble breaks off most proofs that something may be forgotten, so they get a calm time. */
-    private void linger() {
-        if (cluster.scenario().waitsInOrder()) {
-            cluster.schedule().after(FORGETTING_NANOS, "lingered", this::lose);
+    private void awaitPurges() {
+        if (cluster.scenario().isLongRun()) {
+            cluster.scheduler().after(PURGE_WAIT_NANOS, "lingered", this::maybeLoseRecords);
         } else {
-            lose();
+            maybeLoseRecords();
         }
     }
 
     /** Some records are lost behind the nodes' backs, and must come back. */
-    private void lose() {
-        SilentLoss loss = new SilentLoss(cluster, random);
-        if (random.nextInt(SHARE_OF_LOSSES) == 0 && loss.strike()) {
-            cluster.schedule()
+    private void maybeLoseRecords() {
+        SilentRecordLoss loss = new SilentRecordLoss(cluster, random);
+        if (random.nextInt(SILENT_LOSS_ONE_IN) == 0 && loss.loseRecords()) {
+            cluster.scheduler()
                     .after(
                             SETTLE_NANOS,
                             "lost",
                             () -> {
                                 loss.restart();
-                                new ConvergenceChecker(cluster, this::next).start();
+                                new ConvergenceChecker(cluster, this::runNextCheck).start();
                             });
         } else {
-            next();
+            runNextCheck();
         }
     }
 
@@ -149,18 +158,18 @@ final class HealingPhase {
         return done;
     }
 
-    private void next() {
-        Key key = unread.poll();
-        String bucket = key == null ? unlisted.poll() : null;
+    private void runNextCheck() {
+        Key key = keysToRead.poll();
+        String bucket = key == null ? bucketsToList.poll() : null;
         if (key != null) {
-            read(key, 1);
+            checkKey(key, 1);
         } else if (bucket != null) {
-            list(bucket, 1);
+            checkListing(bucket, 1);
         } else {
             for (SimulatedProcess process : cluster.processes()) {
-                for (ClientRequest request : process.unanswered()) {
+                for (ClientRequest request : process.pendingRequests()) {
                     // A plot may have requests in progress whose time is not up.
-                    cluster.findings()
+                    cluster.violations()
                             .require(
                                     !request.isLate(),
                                     Rule.ANSWERED_ONCE,
@@ -171,80 +180,78 @@ final class HealingPhase {
         }
     }
 
-    private void read(Key key, int attempt) {
+    private void checkKey(Key key, int attempt) {
         List<SimulatedProcess> processes = cluster.processes();
         if (processes.isEmpty()) {
-            cluster.findings().broken(Rule.REPLICAS_CONVERGE, "no node runs");
+            cluster.violations().report(Rule.REPLICAS_CONVERGE, "no node runs");
             done = true;
             return;
         }
         SimulatedProcess process = processes.get(attempt % processes.size());
-        RequestedQuorum everybody = RequestedQuorum.everybody(cluster.minReplicas());
-        ResponseChecker.Reading reading =
-                judge.reading(process, key, everybody, null, TIMEOUT_NANOS, "the healer");
+        RequestedQuorum quorum = RequestedQuorum.allReplicas(cluster.minPartitionOwnerCount());
+        ResponseChecker.PendingRead pendingRead =
+                checker.beginRead(process, key, quorum, null, TIMEOUT_NANOS, "the healer");
         GetRequest request =
-                new GetRequest(
-                        key,
-                        null,
-                        everybody.n(),
-                        everybody.count(),
-                        everybody.kind(),
-                        TIMEOUT_NANOS);
+                new GetRequest(key, null, quorum.n(), quorum.count(), quorum.kind(), TIMEOUT_NANOS);
         process.node()
                 .ordinaryKeys()
                 .get(
                         request,
-                        reading.request()
-                                .answer(outcome -> {
-                                    reading.check(outcome);
-                                    boolean served = outcome instanceof ReadOutcome.Read;
-                                    cluster.schedule()
+                        pendingRead
+                                .request()
+                                .withResponseChecks(outcome -> {
+                                    pendingRead.check(outcome);
+                                    boolean readSucceeded = outcome instanceof ReadOutcome.Read;
+                                    cluster.scheduler()
                                             .after(
-                                                    PAUSE_NANOS,
+                                                    POLL_NANOS,
                                                     "healer",
-                                                    () -> compare(key, served, attempt));
+                                                    () ->
+                                                            compareReplicas(
+                                                                    key, readSucceeded, attempt));
                                 }));
     }
 
-    private void compare(Key key, boolean served, int attempt) {
-        Siblings common = served ? common(key) : null;
+    private void compareReplicas(Key key, boolean readSucceeded, int attempt) {
+        Siblings common = readSucceeded ? commonSiblings(key) : null;
         if (common == null && attempt < MAX_ATTEMPTS) {
-            read(key, attempt + 1);
+            checkKey(key, attempt + 1);
             return;
         }
         if (common == null) {
-            cluster.findings()
-                    .broken(
+            cluster.violations()
+                    .report(
                             Rule.REPLICAS_CONVERGE,
                             "the replicas of "
                                     + key
                                     + " stay different, or do not serve: "
-                                    + all(key));
+                                    + replicaRecords(key));
         } else {
-            BitSet known = cluster.history(key).examine(common, "the healed cluster");
-            cluster.promises(key).checkAll(known);
+            BitSet knownWrites = cluster.history(key).checkSiblings(common, "the healed cluster");
+            cluster.guarantees(key).checkFinalState(knownWrites);
         }
-        next();
+        runNextCheck();
     }
 
     /** What every replica holds, or null if they differ or are not sure. */
-    private @Nullable Siblings common(Key key) {
-        List<RecordLookup> all = all(key);
-        Siblings first = all.getFirst().siblings();
+    private @Nullable Siblings commonSiblings(Key key) {
+        List<RecordLookup> lookups = replicaRecords(key);
+        Siblings first = lookups.getFirst().siblings();
         boolean equal =
-                all.stream().allMatch(held -> held.verified() && held.siblings().equals(first));
+                lookups.stream()
+                        .allMatch(lookup -> lookup.verified() && lookup.siblings().equals(first));
         return equal ? first : null;
     }
 
-    private List<RecordLookup> all(Key key) {
-        List<RecordLookup> all = new ArrayList<>();
-        for (NodeId node : cluster.primaries(key, cluster.minReplicas())) {
-            all.add(cluster.machine(node).durably(key));
+    private List<RecordLookup> replicaRecords(Key key) {
+        List<RecordLookup> lookups = new ArrayList<>();
+        for (NodeId node : cluster.primaries(key, cluster.minPartitionOwnerCount())) {
+            lookups.add(cluster.machine(node).durableRecord(key));
         }
-        return all;
+        return lookups;
     }
 
-    private void list(String bucket, int attempt) {
+    private void checkListing(String bucket, int attempt) {
         List<SimulatedProcess> processes = cluster.processes();
         SimulatedProcess process = processes.get(attempt % processes.size());
         ListRequest list =
@@ -255,29 +262,30 @@ final class HealingPhase {
                 .ordinaryKeys()
                 .list(
                         list,
-                        request.answer(outcome -> {
-                            judge.checkListed(list, outcome);
-                            List<Key> live =
+                        request.withResponseChecks(outcome -> {
+                            checker.checkListing(list, outcome);
+                            List<Key> liveKeys =
                                     cluster.scenario().keys().stream()
                                             .filter(key ->
                                                     key.bucket().equals(bucket)
-                                                            && !all(key).getFirst()
+                                                            && !replicaRecords(key)
+                                                                    .getFirst()
                                                                     .siblings()
                                                                     .isAbsent())
                                             .sorted()
                                             .toList();
-                            boolean exact =
+                            boolean matches =
                                     outcome instanceof ListOutcome.Listed listed
                                             && listed.keys().stream()
                                                     .map(bytes -> Key.of(bucket, bytes))
                                                     .toList()
-                                                    .equals(live);
-                            cluster.findings()
+                                                    .equals(liveKeys);
+                            cluster.violations()
                                     .require(
-                                            exact,
+                                            matches,
                                             Rule.LISTING_IS_TRUE,
-                                            bucket + " lists " + outcome + ", but has " + live);
-                            next();
+                                            bucket + " lists " + outcome + ", but has " + liveKeys);
+                            runNextCheck();
                         }));
     }
 }

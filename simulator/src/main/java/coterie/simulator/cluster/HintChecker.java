@@ -9,8 +9,8 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.DiscardCorruptHint;
 import coterie.storage.DropRecord;
 import coterie.storage.ExpireHint;
-import coterie.storage.Fold;
-import coterie.storage.FreeExpired;
+import coterie.storage.ExpireValues;
+import coterie.storage.FoldCounters;
 import coterie.storage.Hint;
 import coterie.storage.MapWrite;
 import coterie.storage.MarkHintExpirable;
@@ -20,7 +20,7 @@ import coterie.storage.PendingRepair;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.RemoveDeliveredHint;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StoreHint;
@@ -42,21 +42,21 @@ import java.util.TreeMap;
 final class HintChecker {
 
     private final SimulatedCluster cluster;
-    private final Map<Place, Kept> hints = new TreeMap<>();
+    private final Map<HintId, TrackedHint> hints = new TreeMap<>();
 
     /** What the hints held that cannot be read any more. */
-    private final Map<Place, StoredRecord> rotten = new TreeMap<>();
+    private final Map<HintId, StoredRecord> corruptHints = new TreeMap<>();
 
     /** What was given up or could not be kept, and is owed since. */
-    private final Map<Place, List<StoredRecord>> debts = new TreeMap<>();
+    private final Map<HintId, List<StoredRecord>> undelivered = new TreeMap<>();
 
     HintChecker(SimulatedCluster cluster) {
         this.cluster = cluster;
     }
 
-    private record Place(NodeId holder, NodeId target, Key key) implements Comparable<Place> {
+    private record HintId(NodeId holder, NodeId target, Key key) implements Comparable<HintId> {
         @Override
-        public int compareTo(Place other) {
+        public int compareTo(HintId other) {
             int byHolder = holder.compareTo(other.holder);
             int byTarget = byHolder != 0 ? byHolder : target.compareTo(other.target);
             return byTarget != 0 ? byTarget : key.compareTo(other.key);
@@ -68,78 +68,80 @@ final class HintChecker {
         }
     }
 
-    private record Kept(StoredRecord record, boolean counted) {}
+    private record TrackedHint(StoredRecord record, boolean counted) {}
 
     /** A node's engine has made this change of a hint durable. */
-    void changed(
+    void onHintChanged(
             NodeId holder, Slot.Hint slot, Update update, Change change, StorageEngine engine) {
-        Place place = new Place(holder, slot.target(), slot.key());
+        HintId hintId = new HintId(holder, slot.target(), slot.key());
         switch (change) {
-            case Change.Store store -> keep(place, store.record(), counts(update));
-            case Change.Keep keep -> {
+            case Change.Store store -> track(hintId, store.record(), countsTowardsQuorum(update));
+            case Change.Unchanged keep -> {
                 if (update instanceof MarkHintExpirable) {
-                    uncount(place, keep.record());
+                    markExpirable(hintId, keep.record());
                 } else {
-                    keep(place, keep.record(), counts(update));
+                    track(hintId, keep.record(), countsTowardsQuorum(update));
                 }
             }
             case Change.Remove _ -> {
-                Kept kept = hints.remove(place);
-                if (kept != null) {
-                    checkEnd(place, kept, isOwed(place, engine));
-                    noteDebt(place, kept.record());
+                TrackedHint tracked = hints.remove(hintId);
+                if (tracked != null) {
+                    checkRemoval(hintId, tracked, isRepairPending(hintId, engine));
+                    recordUndelivered(hintId, tracked.record());
                 }
             }
-            case Change.Dropped _ -> {
-                require(isOwed(place, engine), place + " was dropped without a word");
-                if (update instanceof StoreHint(SharedRecord kept, boolean _)) {
-                    noteDebt(place, new StoredRecord(kept.siblings(), kept.copies(), null, true));
+            case Change.HintDropped _ -> {
+                require(isRepairPending(hintId, engine), hintId + " was dropped without a word");
+                if (update instanceof StoreHint(ReplicatedRecord record, boolean _)) {
+                    recordUndelivered(
+                            hintId,
+                            new StoredRecord(record.siblings(), record.replicaCount(), null, true));
                 }
             }
-            case Change.Differs _, Change.WriteRejection _ -> {}
+            case Change.VersionMismatch _, Change.WriteRejection _ -> {}
         }
     }
 
-    private void uncount(Place place, StoredRecord record) {
-        require(isHeldByPrimary(place, record), place + " counts no more");
-        hints.put(place, new Kept(record, false));
+    private void markExpirable(HintId hintId, StoredRecord record) {
+        require(mayHaveReachedAnyPrimary(hintId, record), hintId + " counts no more");
+        hints.put(hintId, new TrackedHint(record, false));
     }
 
-    private static boolean has(StoredRecord one, StoredRecord other) {
-        return one.siblings().context().covers(other.siblings().context());
+    private static boolean covers(StoredRecord record, StoredRecord other) {
+        return record.siblings().context().covers(other.siblings().context());
     }
 
     /** The same, and is to be kept as often. */
-    private static boolean hasAll(StoredRecord one, StoredRecord other) {
-        return one.copies() >= other.copies() && has(one, other);
+    private static boolean coversWithReplicaCount(StoredRecord record, StoredRecord other) {
+        return record.replicaCount() >= other.replicaCount() && covers(record, other);
     }
 
     /** This hint cannot be read any more; some primary has all of it. */
-    void rotted(Machine holder, NodeId target, Key key, Hint hint) {
-        Place place = new Place(holder.id(), target, key);
-        hints.remove(place);
-        rotten.put(place, hint.record());
+    void onHintCorrupted(Machine holder, NodeId target, Key key, Hint hint) {
+        HintId hintId = new HintId(holder.id(), target, key);
+        hints.remove(hintId);
+        corruptHints.put(hintId, hint.record());
     }
 
     /**
      * Another hint stands durably in the place of one that had rotted. It may hold all of that one,
      * or follow its delivery, if it was on its way to the disk already when that rotted.
      */
-    void replaced(NodeId holder, NodeId target, Key key, StorageEngine engine) {
-        Place place = new Place(holder, target, key);
-        StoredRecord lost = rotten.remove(place);
+    void onCorruptHintReplaced(NodeId holder, NodeId target, Key key, StorageEngine engine) {
+        HintId hintId = new HintId(holder, target, key);
+        StoredRecord lostRecord = corruptHints.remove(hintId);
         Hint hint = cluster.machine(holder).disks().hint(target, key);
         require(
-                isOwed(place, engine)
-                        || lost == null
-                        || (hint != null && hasAll(hint.record(), lost))
-                        || isHeldBy(target, key, lost),
-                place + " rotted, and was replaced without a word");
+                isRepairPending(hintId, engine)
+                        || lostRecord == null
+                        || (hint != null && coversWithReplicaCount(hint.record(), lostRecord))
+                        || mayHaveReachedNode(target, key, lostRecord),
+                hintId + " rotted, and was replaced without a word");
     }
 
-    private void noteDebt(Place place, StoredRecord record) {
-        if (!isHeldBy(place.target(), place.key(), record)) {
-            debts.computeIfAbsent(place, _ -> new ArrayList<>()).add(record);
+    private void recordUndelivered(HintId hintId, StoredRecord record) {
+        if (!mayHaveReachedNode(hintId.target(), hintId.key(), record)) {
+            undelivered.computeIfAbsent(hintId, _ -> new ArrayList<>()).add(record);
         }
     }
 
@@ -147,48 +149,48 @@ final class HintChecker {
      * A node no longer owes this: whatever it gave up must have come to its target, unless it is
      * nowhere any more.
      */
-    void settled(NodeId holder, PendingRepair owed) {
-        for (Place place : List.copyOf(debts.keySet())) {
-            if (place.holder().equals(holder) && owed(place).equals(owed)) {
-                for (StoredRecord record : Objects.requireNonNull(debts.remove(place))) {
-                    cluster.findings()
+    void onPendingRepairCompleted(NodeId holder, PendingRepair pendingRepair) {
+        for (HintId hintId : List.copyOf(undelivered.keySet())) {
+            if (hintId.holder().equals(holder) && pendingRepairFor(hintId).equals(pendingRepair)) {
+                for (StoredRecord record : Objects.requireNonNull(undelivered.remove(hintId))) {
+                    cluster.violations()
                             .require(
-                                    isHeldBy(place.target(), place.key(), record)
-                                            || !isToHold(place, record)
-                                            || isLost(place, record),
+                                    mayHaveReachedNode(hintId.target(), hintId.key(), record)
+                                            || !mustReachTarget(hintId, record)
+                                            || hasNoRepairSource(hintId, record),
                                     Rule.OWED_IS_PAID,
-                                    place + " was given up, and nothing is owed any more");
+                                    hintId + " was given up, and nothing is owed any more");
                 }
             }
         }
     }
 
     /** Whether no replica has it on its disk, nor the holder as a hint for one. */
-    private boolean isLost(Place place, StoredRecord record) {
-        Disks holder = cluster.machine(place.holder()).disks();
-        return cluster.primaries(place.key(), record.copies()).stream()
-                .filter(primary -> !primary.equals(place.target()))
+    private boolean hasNoRepairSource(HintId hintId, StoredRecord record) {
+        Disks holderDisks = cluster.machine(hintId.holder()).disks();
+        return cluster.primaries(hintId.key(), record.replicaCount()).stream()
+                .filter(primary -> !primary.equals(hintId.target()))
                 .noneMatch(primary -> {
-                    Hint hint = holder.hint(primary, place.key());
-                    return (hint != null && hasAll(hint.record(), record))
-                            || (cluster.machine(primary).durably(place.key())
+                    Hint hint = holderDisks.hint(primary, hintId.key());
+                    return (hint != null && coversWithReplicaCount(hint.record(), record))
+                            || (cluster.machine(primary).durableRecord(hintId.key())
                                             instanceof RecordLookup.Found(StoredRecord found)
                                     && found.verified()
-                                    && hasAll(found, record));
+                                    && coversWithReplicaCount(found, record));
                 });
     }
 
-    private static boolean counts(Update update) {
+    private static boolean countsTowardsQuorum(Update update) {
         return switch (update) {
-            case StoreHint hint -> hint.counted();
+            case StoreHint hint -> hint.isQuorumHint();
             case CoordinatedWrite _ -> true;
             case StoreWriteAsHint _,
                     MapWrite _,
-                    Fold _,
+                    FoldCounters _,
                     Merge _,
                     MergeDelta _,
                     Purge _,
-                    FreeExpired _,
+                    ExpireValues _,
                     DropRecord _,
                     RemoveDeliveredHint _,
                     ExpireHint _,
@@ -198,145 +200,158 @@ final class HintChecker {
         };
     }
 
-    private void keep(Place place, StoredRecord record, boolean counted) {
-        Disks disks = cluster.machine(place.holder()).disks();
-        if (disks.isRottenHint(place.target(), place.key())) {
+    private void track(HintId hintId, StoredRecord record, boolean counted) {
+        Disks disks = cluster.machine(hintId.holder()).disks();
+        if (disks.hasCorruptHint(hintId.target(), hintId.key())) {
             return; // It has rotted since it was looked at.
         }
         hints.merge(
-                place,
-                new Kept(record, counted),
-                (before, after) -> new Kept(after.record(), before.counted() || after.counted()));
+                hintId,
+                new TrackedHint(record, counted),
+                (before, after) ->
+                        new TrackedHint(after.record(), before.counted() || after.counted()));
     }
 
     /**
      * A machine is about to start, or the run has ended: what it said that it keeps must still be
      * there, and count as it did, unless it was brought away just before its process died.
      */
-    void checkAllOf(Machine machine) {
-        for (Place place : List.copyOf(hints.keySet())) {
-            if (!place.holder().equals(machine.id())) {
+    void checkStoredHints(Machine machine) {
+        for (HintId hintId : List.copyOf(hints.keySet())) {
+            if (!hintId.holder().equals(machine.id())) {
                 continue;
             }
-            Kept kept = Objects.requireNonNull(hints.get(place));
-            Hint found = machine.disks().hint(place.target(), place.key());
+            TrackedHint tracked = Objects.requireNonNull(hints.get(hintId));
+            Hint found = machine.disks().hint(hintId.target(), hintId.key());
             if (found == null) {
-                hints.remove(place);
-                checkEnd(place, kept, machine.disks().owes(owed(place)));
-            } else if (kept.counted() && !found.counted()) {
-                uncount(place, kept.record());
+                hints.remove(hintId);
+                checkRemoval(
+                        hintId,
+                        tracked,
+                        machine.disks().hasPendingRepair(pendingRepairFor(hintId)));
+            } else if (tracked.counted() && !found.countsTowardsQuorum()) {
+                markExpirable(hintId, tracked.record());
             }
         }
     }
 
-    private void checkEnd(Place place, Kept kept, boolean isOwed) {
+    private void checkRemoval(HintId hintId, TrackedHint tracked, boolean isRepairPending) {
         require(
-                isHeldBy(place.target(), place.key(), kept.record())
-                        || isOwed
-                        || (!isToHold(place, kept.record())
-                                && isHeldByPrimary(place, kept.record())),
-                place + " went without a word");
+                mayHaveReachedNode(hintId.target(), hintId.key(), tracked.record())
+                        || isRepairPending
+                        || (!mustReachTarget(hintId, tracked.record())
+                                && mayHaveReachedAnyPrimary(hintId, tracked.record())),
+                hintId + " went without a word");
         require(
-                !kept.counted()
-                        || isHeldByPrimary(place, kept.record())
-                        || (!isToHold(place, kept.record()) && isKeptBesides(place, kept.record())),
-                place + " counted, and went before any primary had it");
+                !tracked.counted()
+                        || mayHaveReachedAnyPrimary(hintId, tracked.record())
+                        || (!mustReachTarget(hintId, tracked.record())
+                                && isInAnotherCountedHint(hintId, tracked.record())),
+                hintId + " counted, and went before any primary had it");
     }
 
     /** Disks were wiped, and what they kept for others with them. */
-    void wiped(Machine machine, List<Integer> shards) {
-        debts.keySet().removeIf(place -> place.holder().equals(machine.id()));
+    void onDisksWiped(Machine machine, List<Integer> shards) {
+        undelivered.keySet().removeIf(hintId -> hintId.holder().equals(machine.id()));
         hints.keySet()
-                .removeIf(place ->
-                        place.holder().equals(machine.id())
-                                && shards.contains(machine.disks().shardOf(place.key())));
+                .removeIf(hintId ->
+                        hintId.holder().equals(machine.id())
+                                && shards.contains(machine.disks().shardOf(hintId.key())));
     }
 
     /** A machine has gone out of use: what it owed and kept is nobody's any more. */
-    void gone(Machine machine) {
-        debts.keySet().removeIf(place -> place.holder().equals(machine.id()));
-        hints.keySet().removeIf(place -> place.holder().equals(machine.id()));
+    void onMachineRetired(Machine machine) {
+        undelivered.keySet().removeIf(hintId -> hintId.holder().equals(machine.id()));
+        hints.keySet().removeIf(hintId -> hintId.holder().equals(machine.id()));
     }
 
     /** Whether some primary has on its disk all that the hint holds. */
-    boolean isBrought(Key key, StoredRecord record) {
-        return cluster.primaries(key, record.copies()).stream()
+    boolean isVerifiedOnPrimary(Key key, StoredRecord record) {
+        return cluster.primaries(key, record.replicaCount()).stream()
                 .anyMatch(primary ->
-                        cluster.machine(primary).durably(key) instanceof RecordLookup.Found(var own)
-                                && own.verified()
-                                && own.copies() >= record.copies()
-                                && has(own, record));
+                        cluster.machine(primary).durableRecord(key)
+                                        instanceof RecordLookup.Found(var stored)
+                                && stored.verified()
+                                && stored.replicaCount() >= record.replicaCount()
+                                && covers(stored, record));
     }
 
-    private boolean isHeldByPrimary(Place place, StoredRecord record) {
-        return cluster.holders(place.key(), StoredRecord.MAX_COPIES).stream()
-                .anyMatch(primary -> isHeldBy(primary, place.key(), record));
+    private boolean mayHaveReachedAnyPrimary(HintId hintId, StoredRecord record) {
+        return cluster.primariesInAnyRing(hintId.key(), StoredRecord.MAX_REPLICA_COUNT).stream()
+                .anyMatch(primary -> mayHaveReachedNode(primary, hintId.key(), record));
     }
 
     /**
      * Whether the target is to hold the key by every ring in force, and the holder stays. One that
      * goes brings what it keeps to whomever it reaches, and owes nothing any more.
      */
-    private boolean isToHold(Place place, StoredRecord record) {
-        MemberState holder = cluster.chronicle().latest().membership().states().get(place.holder());
-        boolean stays = holder != null && holder != MemberState.LEAVING;
-        return stays
+    private boolean mustReachTarget(HintId hintId, StoredRecord record) {
+        MemberState holderState =
+                cluster.metadataChecker()
+                        .latestMetadata()
+                        .membership()
+                        .states()
+                        .get(hintId.holder());
+        boolean holderStays = holderState != null && holderState != MemberState.LEAVING;
+        return holderStays
                 && cluster
                         .topology()
-                        .writeLists(cluster.partitioner().of(place.key()), record.copies())
+                        .writePreferenceLists(
+                                cluster.partitioner().of(hintId.key()), record.replicaCount())
                         .stream()
-                        .allMatch(list -> list.isPrimary(place.target()));
+                        .allMatch(list -> list.isPrimary(hintId.target()));
     }
 
     /**
      * Whether another hint that counted holds it, too. One for a newcomer counts towards the ring
      * that it would make, and with that is undone; the other ring's W stands as it was.
      */
-    private boolean isKeptBesides(Place place, StoredRecord record) {
+    private boolean isInAnotherCountedHint(HintId hintId, StoredRecord record) {
         return hints.entrySet().stream()
                 .anyMatch(other ->
-                        other.getKey().key().equals(place.key())
+                        other.getKey().key().equals(hintId.key())
                                 && other.getValue().counted()
-                                && isReplica(other.getKey(), record)
-                                && hasAll(other.getValue().record(), record));
+                                && isTargetReplica(other.getKey(), record)
+                                && coversWithReplicaCount(other.getValue().record(), record));
     }
 
-    private boolean isReplica(Place place, StoredRecord record) {
-        return cluster.holders(place.key(), record.copies()).contains(place.target());
+    private boolean isTargetReplica(HintId hintId, StoredRecord record) {
+        return cluster.primariesInAnyRing(hintId.key(), record.replicaCount())
+                .contains(hintId.target());
     }
 
     /** A machine that was wiped, or whose record was damaged, may have had it. */
-    private boolean isHeldBy(NodeId node, Key key, StoredRecord record) {
+    private boolean mayHaveReachedNode(NodeId node, Key key, StoredRecord record) {
         Machine machine = cluster.machine(node);
-        return machine.wipedAtNanos() >= 0
-                || switch (machine.durably(key)) {
-                    case RecordLookup.Damaged _ -> true;
+        return machine.wipedOrRestoredAtNanos() >= 0
+                || switch (machine.durableRecord(key)) {
+                    case RecordLookup.Corrupt _ -> true;
                     case RecordLookup.Missing _ -> isCovered(key, record, CausalContext.EMPTY);
                     case RecordLookup.Found(StoredRecord found) ->
                             !found.verified()
-                                    || (found.copies() >= record.copies()
+                                    || (found.replicaCount() >= record.replicaCount()
                                             && isCovered(key, record, found.siblings().context()));
                 };
     }
 
     /** But for what went with a tombstone that was collected. */
-    private boolean isCovered(Key key, StoredRecord record, CausalContext by) {
+    private boolean isCovered(Key key, StoredRecord record, CausalContext context) {
         KeyHistory history = cluster.history(key);
-        BitSet uncovered = history.extension(record.siblings().context());
-        uncovered.andNot(history.extension(by));
-        return history.stillDue(uncovered).isEmpty();
+        BitSet uncovered = history.writesCoveredBy(record.siblings().context());
+        uncovered.andNot(history.writesCoveredBy(context));
+        return history.withoutPurged(uncovered).isEmpty();
     }
 
-    private boolean isOwed(Place place, StorageEngine engine) {
-        return engine.owed().containsKey(owed(place));
+    private boolean isRepairPending(HintId hintId, StorageEngine engine) {
+        return engine.pendingRepairs().containsKey(pendingRepairFor(hintId));
     }
 
-    private PendingRepair owed(Place place) {
-        PartitionId partition = cluster.partitioner().of(place.key());
-        return new PendingRepair(partition, place.target(), PendingRepair.Reason.MISSED_HINT);
+    private PendingRepair pendingRepairFor(HintId hintId) {
+        PartitionId partition = cluster.partitioner().of(hintId.key());
+        return new PendingRepair(partition, hintId.target(), PendingRepair.Reason.MISSED_HINT);
     }
 
-    private void require(boolean holds, String what) {
-        cluster.findings().require(holds, Rule.HINTS_END_WELL, what);
+    private void require(boolean condition, String description) {
+        cluster.violations().require(condition, Rule.HINTS_END_WELL, description);
     }
 }

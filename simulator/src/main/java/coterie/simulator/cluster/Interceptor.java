@@ -15,17 +15,17 @@ interface Interceptor {
     Interceptor NONE = new Interceptor() {};
 
     /** Whether the test checks this key itself, instead of a {@link KeyHistory}. */
-    default boolean owns(Key key) {
+    default boolean isCheckedByTest(Key key) {
         return false;
     }
 
     /** What is sent instead, or null to lose the message. */
-    default @Nullable Message outgoing(NodeId from, NodeId to, Message message) {
+    default @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
         return message;
     }
 
     /** What is applied instead, to a key that the test owns. */
-    default CommitStep step(NodeId node, CommitStep step) {
+    default CommitStep alterStep(NodeId node, CommitStep step) {
         return step;
     }
 

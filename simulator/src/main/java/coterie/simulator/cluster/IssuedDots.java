@@ -13,29 +13,32 @@ import java.util.TreeMap;
  */
 final class IssuedDots {
 
-    private final Violations findings;
-    private final Map<Issue, String> uses = new TreeMap<>();
+    private final Violations violations;
+    private final Map<CounterId, String> uses = new TreeMap<>();
 
-    private record Issue(long incarnation, long counter) implements Comparable<Issue> {
+    private record CounterId(long incarnation, long counter) implements Comparable<CounterId> {
 
-        private static final Comparator<Issue> ORDER =
-                Comparator.comparingLong(Issue::incarnation).thenComparingLong(Issue::counter);
+        private static final Comparator<CounterId> ORDER =
+                Comparator.comparingLong(CounterId::incarnation)
+                        .thenComparingLong(CounterId::counter);
 
         @Override
-        public int compareTo(Issue other) {
+        public int compareTo(CounterId other) {
             return ORDER.compare(this, other);
         }
     }
 
-    IssuedDots(Violations findings) {
-        this.findings = findings;
+    IssuedDots(Violations violations) {
+        this.violations = violations;
     }
 
     /** A node has issued a dot. */
     void add(Dot dot, NodeId node, Key key) {
         String use = dot + " of " + key + " by " + node;
-        String before = uses.put(new Issue(dot.actor().incarnation(), dot.counter()), use);
-        findings.require(
-                before == null, Rule.DOTS_ARE_UNIQUE, "issued again: " + before + ", and " + use);
+        String previousUse = uses.put(new CounterId(dot.actor().incarnation(), dot.counter()), use);
+        violations.require(
+                previousUse == null,
+                Rule.DOTS_ARE_UNIQUE,
+                "issued again: " + previousUse + ", and " + use);
     }
 }

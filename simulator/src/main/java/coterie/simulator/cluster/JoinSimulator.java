@@ -21,34 +21,34 @@ final class JoinSimulator {
     }
 
     /** The machine asks again and again until it is let in, or is out of use. */
-    void awaits(Machine machine) {
-        letIn(machine);
-        if (machine.metadataLog() == null && !machine.isRetired()) {
-            cluster.schedule()
+    void joinWithRetries(Machine machine) {
+        tryJoin(machine);
+        if (machine.metadataLogDisk() == null && !machine.isRetired()) {
+            cluster.scheduler()
                     .after(POLL_NANOS, machine.id() + " asks to be let in", machine::start);
         }
     }
 
     /** Lets it in if some member that runs knows it for one, or tells it that it is none more. */
-    void letIn(Machine machine) {
-        for (SimulatedProcess process : cluster.servers()) {
-            if (process.isFormer(machine.id())) {
+    void tryJoin(Machine machine) {
+        for (SimulatedProcess process : cluster.servingProcesses()) {
+            if (process.isFormerMember(machine.id())) {
                 machine.retire();
                 return;
             }
-            SimulatedMetadataLog part = process.metadataLog();
-            if (part != null && part.admits(machine.id())) {
-                process.run(() -> begin(machine, part.metadataLog().snapshot()));
+            SimulatedMetadataLog log = process.metadataLog();
+            if (log != null && log.acceptsPeer(machine.id())) {
+                process.runIfAlive(() -> startFromSnapshot(machine, log.metadataLog().snapshot()));
                 return;
             }
         }
     }
 
-    private void begin(Machine machine, Snapshot log) {
-        if (machine.metadataLog() == null) {
-            cluster.chronicle().beginsAnew(machine.id());
-            machine.keepAgreement(cluster.logs().disk(log, random));
-            machine.comeBack();
+    private void startFromSnapshot(Machine machine, Snapshot snapshot) {
+        if (machine.metadataLogDisk() == null) {
+            cluster.metadataChecker().resetProgress(machine.id());
+            machine.setMetadataLogDisk(cluster.logProtocol().createDisk(snapshot, random));
+            machine.reactivate();
         }
     }
 }

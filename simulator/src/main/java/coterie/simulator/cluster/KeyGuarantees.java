@@ -14,49 +14,49 @@ import java.util.List;
 final class KeyGuarantees {
 
     private final KeyHistory history;
-    private final Violations findings;
-    private final List<Acknowledged> acknowledged = new ArrayList<>();
-    private final List<Shown> shown = new ArrayList<>();
+    private final Violations violations;
+    private final List<AcknowledgedWrite> acknowledgedWrites = new ArrayList<>();
+    private final List<CompletedRead> completedReads = new ArrayList<>();
 
-    KeyGuarantees(KeyHistory history, Violations findings) {
+    KeyGuarantees(KeyHistory history, Violations violations) {
         this.history = history;
-        this.findings = findings;
+        this.violations = violations;
     }
 
-    private record Acknowledged(Write write, int n, int w) {}
+    private record AcknowledgedWrite(Write write, int n, int w) {}
 
-    private record Shown(BitSet known, int n, int r) {}
+    private record CompletedRead(BitSet knownWrites, int n, int r) {}
 
     /**
      * The writes that a response must reflect.
      *
      * @param written the writes acknowledged by a quorum that must intersect the request's own
-     * @param shown the writes returned by earlier majority reads whose quorums intersect it
+     * @param returned the writes returned by earlier majority reads whose quorums intersect it
      */
-    record Due(BitSet written, BitSet shown) {}
+    record RequiredWrites(BitSet written, BitSet returned) {}
 
     /** What a read that begins now must show. */
-    Due due(int n, int r) {
+    RequiredWrites requiredWrites(int n, int r) {
         BitSet written = new BitSet();
-        for (Acknowledged promise : acknowledged) {
-            if (meet(promise.n(), promise.w(), n, r)) {
-                written.set(promise.write().index());
+        for (AcknowledgedWrite ack : acknowledgedWrites) {
+            if (quorumsIntersect(ack.n(), ack.w(), n, r)) {
+                written.set(ack.write().index());
             }
         }
-        BitSet seen = new BitSet();
-        for (Shown earlier : shown) {
-            if (2 * earlier.r() > earlier.n() && meet(earlier.n(), earlier.r(), n, r)) {
-                seen.or(earlier.known());
+        BitSet returned = new BitSet();
+        for (CompletedRead read : completedReads) {
+            if (2 * read.r() > read.n() && quorumsIntersect(read.n(), read.r(), n, r)) {
+                returned.or(read.knownWrites());
             }
         }
-        return new Due(written, seen);
+        return new RequiredWrites(written, returned);
     }
 
     /**
      * Whether any two such quorums share a replica: all lie among the first nodes of one list, as
      * many as the larger N.
      */
-    private static boolean meet(int n, int count, int otherN, int otherCount) {
+    private static boolean quorumsIntersect(int n, int count, int otherN, int otherCount) {
         return count + otherCount > Math.max(n, otherN);
     }
 
@@ -64,48 +64,48 @@ final class KeyGuarantees {
      * A disk was put back as an older copy, and its replica does not know what it has forgotten: no
      * read can count any more on the quorums of the time before. All is still due at the end.
      */
-    void countOnNoQuorum() {
-        acknowledged.replaceAll(promise -> new Acknowledged(promise.write(), promise.n(), 0));
-        shown.replaceAll(earlier -> new Shown(earlier.known(), earlier.n(), 0));
+    void invalidateQuorums() {
+        acknowledgedWrites.replaceAll(ack -> new AcknowledgedWrite(ack.write(), ack.n(), 0));
+        completedReads.replaceAll(read -> new CompletedRead(read.knownWrites(), read.n(), 0));
     }
 
     /** Checks an answer. */
-    void check(Due due, BitSet known, String reader) {
-        requireAll(due.written(), known, Rule.NO_STALE_READ, reader);
-        requireAll(due.shown(), known, Rule.NO_READ_GOES_BACK, reader);
+    void check(RequiredWrites required, BitSet knownWrites, String reader) {
+        requireAll(required.written(), knownWrites, Rule.NO_STALE_READ, reader);
+        requireAll(required.returned(), knownWrites, Rule.NO_READ_GOES_BACK, reader);
     }
 
     /**
      * Checks what is left at the end: all that was acknowledged and, since replicas show only what
      * is on their disks, all that any read has shown.
      */
-    void checkAll(BitSet known) {
-        requireAll(made(), known, Rule.NO_WRITE_LOST, "the healed cluster");
+    void checkFinalState(BitSet knownWrites) {
+        requireAll(guaranteedWrites(), knownWrites, Rule.NO_WRITE_LOST, "the healed cluster");
     }
 
     /** All that was acknowledged or shown. */
-    BitSet made() {
-        BitSet all = new BitSet();
-        acknowledged.forEach(promise -> all.set(promise.write().index()));
-        shown.forEach(earlier -> all.or(earlier.known()));
-        return all;
+    BitSet guaranteedWrites() {
+        BitSet writes = new BitSet();
+        acknowledgedWrites.forEach(ack -> writes.set(ack.write().index()));
+        completedReads.forEach(read -> writes.or(read.knownWrites()));
+        return writes;
     }
 
-    private void requireAll(BitSet due, BitSet known, Rule rule, String reader) {
-        BitSet missing = history.stillDue(due);
-        missing.andNot(known);
-        findings.require(
+    private void requireAll(BitSet required, BitSet knownWrites, Rule rule, String reader) {
+        BitSet missing = history.withoutPurged(required);
+        missing.andNot(knownWrites);
+        violations.require(
                 missing.isEmpty(),
                 rule,
                 reader + " misses " + history.describe(missing) + " of " + history.key());
     }
 
-    void acknowledged(Write write, int n, int w) {
-        acknowledged.add(new Acknowledged(write, n, w));
+    void recordAcknowledgedWrite(Write write, int n, int w) {
+        acknowledgedWrites.add(new AcknowledgedWrite(write, n, w));
     }
 
     /** A read has shown these. */
-    void shown(int n, int r, BitSet known) {
-        shown.add(new Shown(known, n, r));
+    void recordRead(int n, int r, BitSet knownWrites) {
+        completedReads.add(new CompletedRead(knownWrites, n, r));
     }
 }

@@ -30,82 +30,83 @@ import org.jspecify.annotations.Nullable;
 final class KeyHistory {
 
     private final Key key;
-    private final Violations findings;
-    private final IssuedDots issued;
+    private final Violations violations;
+    private final IssuedDots issuedDots;
     private final List<Write> writes = new ArrayList<>();
     private final Map<Dot, Write> byDot = new TreeMap<>();
     private final Map<String, Write> byName = new TreeMap<>();
 
     /** For each context that a client was given, what it may cover. Never iterated. */
-    private final Map<CausalContext, BitSet> given = new HashMap<>();
+    private final Map<CausalContext, BitSet> coverageByClientContext = new HashMap<>();
 
     /** The writes of which a client was told that nothing was done. */
-    private final Map<String, String> undone = new TreeMap<>();
+    private final Map<String, String> rejectedWrites = new TreeMap<>();
 
     /** What collected tombstones had superseded, and what forgotten entries of contexts covered. */
-    private final BitSet gone = new BitSet();
+    private final BitSet obsoleteWrites = new BitSet();
 
     /** The same, and the tombstones: nobody need know of them any more. */
-    private final BitSet forgotten = new BitSet();
+    private final BitSet purgedWrites = new BitSet();
 
     /** All that anybody has ever claimed to have seen. */
-    private CausalContext claimed = CausalContext.EMPTY;
+    private CausalContext observedContext = CausalContext.EMPTY;
 
-    KeyHistory(Key key, Violations findings, IssuedDots issued) {
+    KeyHistory(Key key, Violations violations, IssuedDots issuedDots) {
         this.key = key;
-        this.findings = findings;
-        this.issued = issued;
+        this.violations = violations;
+        this.issuedDots = issuedDots;
     }
 
     /** A replica has given the write a dot, and stores this record. */
-    void issued(NodeId coordinator, CoordinatedWrite update, StoredRecord after, long nowNanos) {
-        Dot dot = newest(after);
-        issued.add(dot, coordinator, key);
+    void recordWrite(
+            NodeId coordinator, CoordinatedWrite update, StoredRecord record, long nowNanos) {
+        Dot dot = latestLocalDot(record);
+        issuedDots.add(dot, coordinator, key);
         if (byDot.containsKey(dot)) {
             return;
         }
-        findings.require(
-                !claimed.covers(dot),
+        violations.require(
+                !observedContext.covers(dot),
                 Rule.DOTS_ARE_UNIQUE,
                 dot + " of " + key + " was claimed before " + coordinator + " issued it");
-        CausalContext seen = update.seen();
+        CausalContext context = update.context();
         BitSet superseded;
-        BitSet past;
-        if (seen == null || update.lastWriteWins()) {
-            superseded = impliedPast(update, after);
-            past = superseded;
+        BitSet causalPast;
+        if (context == null || update.lastWriteWins()) {
+            superseded = implicitlySupersededWrites(update, record);
+            causalPast = superseded;
         } else {
-            superseded = extension(seen);
-            past = legitimate(seen);
+            superseded = writesCoveredBy(context);
+            causalPast = writesKnownToClient(context);
         }
         Write write =
                 new Write(
                         writes.size(),
                         dot,
                         update.value(),
-                        seen,
+                        context,
                         coordinator,
                         nowNanos,
                         superseded,
-                        past);
+                        causalPast);
         writes.add(write);
         byDot.put(dot, write);
         if (!(update.value() instanceof Tombstone)) {
-            String name = NamedValues.name(update.value());
-            Write before = byName.putIfAbsent(name, write);
-            findings.require(
-                    !undone.containsKey(name),
+            String name = NamedValues.nameOf(update.value());
+            Write previous = byName.putIfAbsent(name, write);
+            violations.require(
+                    !rejectedWrites.containsKey(name),
                     Rule.NOTHING_DONE_IS_NOTHING,
-                    write + " was made after its client was told: " + undone.get(name));
-            findings.require(
-                    before == null,
+                    write + " was made after its client was told: " + rejectedWrites.get(name));
+            violations.require(
+                    previous == null,
                     Rule.NO_SIBLING_INVENTED,
-                    "one write made two siblings: " + before + ", " + write);
+                    "one write made two siblings: " + previous + ", " + write);
         }
     }
 
     /** The dot that the record's own actor issued last. */
-    private static Dot newest(StoredRecord record) {
+    private static Dot latestLocalDot(StoredRecord record) {
         return record.siblings().context().vector().stream()
                 .filter(dot -> dot.actor().equals(record.actor()))
                 .findFirst()
@@ -116,125 +117,125 @@ final class KeyHistory {
      * What a write without a context superseded: all that was held where it deletes or where the
      * last write wins, else nothing but deletions.
      */
-    private BitSet impliedPast(CoordinatedWrite update, StoredRecord after) {
-        if (after.siblings().values().size() > 1) {
+    private BitSet implicitlySupersededWrites(CoordinatedWrite update, StoredRecord record) {
+        if (record.siblings().values().size() > 1) {
             return new BitSet();
         }
-        BitSet held = extension(after.siblings().context());
+        BitSet storedWrites = writesCoveredBy(record.siblings().context());
         if (!(update.value() instanceof Tombstone) && !update.lastWriteWins()) {
             BitSet superseded = new BitSet();
-            held.stream().forEach(index -> superseded.or(writes.get(index).past()));
-            held.stream()
+            storedWrites.stream().forEach(index -> superseded.or(writes.get(index).causalPast()));
+            storedWrites.stream()
                     .filter(index -> !superseded.get(index))
                     .filter(index -> !(writes.get(index).value() instanceof Tombstone))
                     .forEach(index ->
-                            findings.broken(
+                            violations.report(
                                     Rule.NO_WRITE_LOST,
                                     writes.get(index) + " fell to a write that had seen nothing"));
         }
-        return held;
+        return storedWrites;
     }
 
     /** A client was told that its write was not made, and never will be. */
-    void undone(String name, String answer) {
-        findings.require(
+    void recordRejected(String name, String response) {
+        violations.require(
                 !byName.containsKey(name),
                 Rule.NOTHING_DONE_IS_NOTHING,
-                byName.get(name) + " was made, and its client was told: " + answer);
-        undone.put(name, answer);
+                byName.get(name) + " was made, and its client was told: " + response);
+        rejectedWrites.put(name, response);
     }
 
     /** Checks what a replica or a reader holds, and returns all that it may cover: a closed set. */
-    BitSet examine(Siblings siblings, String holder) {
-        BitSet known = new BitSet();
+    BitSet checkSiblings(Siblings siblings, String holder) {
+        BitSet knownWrites = new BitSet();
         BitSet present = new BitSet();
         BitSet superseded = new BitSet();
         for (Sibling sibling : siblings.values()) {
             Write write = byDot.get(sibling.dot());
             if (write == null || !write.value().equals(sibling.value())) {
-                findings.broken(
+                violations.report(
                         Rule.NO_SIBLING_INVENTED,
                         holder
                                 + " has "
-                                + NamedValues.name(sibling.value())
+                                + NamedValues.nameOf(sibling.value())
                                 + " under "
                                 + sibling.dot()
                                 + ", which is "
                                 + write);
             } else {
-                add(known, write);
+                addWithCausalPast(knownWrites, write);
                 present.set(write.index());
                 superseded.or(write.superseded());
             }
         }
         present.and(superseded);
-        findings.require(
+        violations.require(
                 present.isEmpty(),
                 Rule.SUPERSEDED_IS_GONE,
                 holder + " has " + describe(present) + " beside what superseded it");
-        requireWithin(siblings.context(), known, holder);
-        claimed = claimed.join(siblings.context());
-        return known;
+        requireCoversOnlyKnown(siblings.context(), knownWrites, holder);
+        observedContext = observedContext.join(siblings.context());
+        return knownWrites;
     }
 
     /** A replica has collected these tombstones: what they superseded must never show again. */
-    void collected(Siblings tombstones) {
+    void recordPurge(Siblings tombstones) {
         tombstones.values().stream()
                 .map(sibling -> byDot.get(sibling.dot()))
                 .filter(Objects::nonNull)
                 .forEach(write -> {
-                    gone.or(write.past());
-                    add(forgotten, write);
+                    obsoleteWrites.or(write.causalPast());
+                    addWithCausalPast(purgedWrites, write);
                 });
     }
 
     /** A replica has forgotten this part of its context: none of these writes must show again. */
-    void shortened(CausalContext idle) {
-        BitSet covered = extension(idle);
-        gone.or(covered);
-        forgotten.or(covered);
+    void recordPruning(CausalContext prunedContext) {
+        BitSet covered = writesCoveredBy(prunedContext);
+        obsoleteWrites.or(covered);
+        purgedWrites.or(covered);
     }
 
     /** All that was superseded by what replicas have forgotten by now. */
-    BitSet gone() {
-        return (BitSet) gone.clone();
+    BitSet obsoleteWrites() {
+        return (BitSet) obsoleteWrites.clone();
     }
 
     /** Whether the write went with a tombstone that was collected. */
-    boolean isForgotten(Write write) {
-        return forgotten.get(write.index());
+    boolean isPurged(Write write) {
+        return purgedWrites.get(write.index());
     }
 
     /** Which of the writes must still be known, though tombstones were collected. */
-    BitSet stillDue(BitSet due) {
-        BitSet still = (BitSet) due.clone();
-        still.andNot(forgotten);
-        return still;
+    BitSet withoutPurged(BitSet indices) {
+        BitSet remaining = (BitSet) indices.clone();
+        remaining.andNot(purgedWrites);
+        return remaining;
     }
 
     /** What a replica or a reader holds must be none of these, which were gone before. */
-    void requireNothingBack(Siblings siblings, BitSet gone, String holder) {
+    void requireNoResurrection(Siblings siblings, BitSet obsolete, String holder) {
         for (Sibling sibling : siblings.values()) {
             Write write = byDot.get(sibling.dot());
-            findings.require(
-                    write == null || !gone.get(write.index()),
+            violations.require(
+                    write == null || !obsolete.get(write.index()),
                     Rule.NOTHING_COMES_BACK,
                     holder + " has " + write + " of " + key + ", which all had forgotten");
         }
     }
 
     /** A client was given this context after it saw these writes. */
-    void given(CausalContext context, BitSet known, String holder) {
-        requireWithin(context, known, holder);
-        claimed = claimed.join(context);
-        BitSet covered = extension(context);
-        covered.and(known);
-        given.merge(
+    void recordClientContext(CausalContext context, BitSet knownWrites, String holder) {
+        requireCoversOnlyKnown(context, knownWrites, holder);
+        observedContext = observedContext.join(context);
+        BitSet covered = writesCoveredBy(context);
+        covered.and(knownWrites);
+        coverageByClientContext.merge(
                 context,
-                closure(covered),
-                (one, other) -> {
-                    one.or(other);
-                    return one;
+                withCausalPast(covered),
+                (union, added) -> {
+                    union.or(added);
+                    return union;
                 });
     }
 
@@ -242,11 +243,11 @@ final class KeyHistory {
      * What a replica has forgotten of its context was superseded permanently. A write that it
      * coordinates then does not tell of that, and one that has not forgotten it yet covers more.
      */
-    private void requireWithin(CausalContext context, BitSet known, String holder) {
-        BitSet covered = extension(context);
-        covered.andNot(known);
-        covered.andNot(forgotten);
-        findings.require(
+    private void requireCoversOnlyKnown(CausalContext context, BitSet knownWrites, String holder) {
+        BitSet covered = writesCoveredBy(context);
+        covered.andNot(knownWrites);
+        covered.andNot(purgedWrites);
+        violations.require(
                 covered.isEmpty(),
                 Rule.NO_CONTEXT_OVERREACHES,
                 "the context of "
@@ -259,29 +260,29 @@ final class KeyHistory {
     }
 
     /** What the holder of a context that the cluster gave out may cover. */
-    BitSet legitimate(@Nullable CausalContext context) {
-        BitSet known = context == null ? null : given.get(context);
-        return known == null ? new BitSet() : (BitSet) known.clone();
+    BitSet writesKnownToClient(@Nullable CausalContext context) {
+        BitSet knownWrites = context == null ? null : coverageByClientContext.get(context);
+        return knownWrites == null ? new BitSet() : (BitSet) knownWrites.clone();
     }
 
     /** The write of this value, if a replica has given it a dot. */
-    @Nullable Write named(String name) {
+    @Nullable Write findByName(String name) {
         return byName.get(name);
     }
 
     /** The deletions with this context that the node coordinated since then. */
-    List<Write> deletions(NodeId coordinator, @Nullable CausalContext seen, long sinceNanos) {
+    List<Write> deletions(NodeId coordinator, @Nullable CausalContext context, long sinceNanos) {
         return writes.stream()
                 .filter(write ->
                         write.value() instanceof Tombstone
                                 && write.coordinator().equals(coordinator)
                                 && write.atNanos() >= sinceNanos
-                                && Objects.equals(seen, write.seen()))
+                                && Objects.equals(context, write.context()))
                 .toList();
     }
 
     /** The writes whose dots the context covers. */
-    BitSet extension(CausalContext context) {
+    BitSet writesCoveredBy(CausalContext context) {
         BitSet covered = new BitSet();
         for (Write write : writes) {
             if (context.covers(write.dot())) {
@@ -291,16 +292,16 @@ final class KeyHistory {
         return covered;
     }
 
-    private BitSet closure(BitSet indices) {
+    private BitSet withCausalPast(BitSet indices) {
         BitSet closed = new BitSet();
-        indices.stream().forEach(index -> add(closed, writes.get(index)));
+        indices.stream().forEach(index -> addWithCausalPast(closed, writes.get(index)));
         return closed;
     }
 
     /** Adds a write and its past to a closed set. */
-    static void add(BitSet known, Write write) {
-        known.or(write.past());
-        known.set(write.index());
+    static void addWithCausalPast(BitSet knownWrites, Write write) {
+        knownWrites.or(write.causalPast());
+        knownWrites.set(write.index());
     }
 
     String describe(BitSet indices) {
@@ -313,16 +314,16 @@ final class KeyHistory {
         return key;
     }
 
-    int size() {
+    int writeCount() {
         return writes.size();
     }
 
     /** The most that a reader who finds no value can know: all deletes, and their past. */
-    BitSet deleted() {
-        BitSet known = new BitSet();
+    BitSet deletesWithCausalPast() {
+        BitSet knownWrites = new BitSet();
         writes.stream()
                 .filter(write -> write.value() instanceof Tombstone)
-                .forEach(write -> add(known, write));
-        return known;
+                .forEach(write -> addWithCausalPast(knownWrites, write));
+        return knownWrites;
     }
 }

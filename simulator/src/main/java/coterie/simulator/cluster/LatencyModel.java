@@ -8,12 +8,12 @@ public enum LatencyModel {
     /** Now so, now so, as the seed has it. */
     VARIED {
         @Override
-        long messageNanos(SplittableRandom random, NetworkFaults weather) {
-            long most =
-                    random.nextDouble() < weather.straggling()
-                            ? LONGEST_STRAGGLE_NANOS
-                            : 2 * weather.delayNanos();
-            return random.nextLong(1_000, Math.max(2_000, most));
+        long messageNanos(SplittableRandom random, NetworkFaults networkFaults) {
+            long maxNanos =
+                    random.nextDouble() < networkFaults.stragglerRate()
+                            ? MAX_STRAGGLER_DELAY_NANOS
+                            : 2 * networkFaults.delayNanos();
+            return random.nextLong(1_000, Math.max(2_000, maxNanos));
         }
 
         @Override
@@ -23,7 +23,7 @@ public enum LatencyModel {
 
         @Override
         long readNanos(SplittableRandom random) {
-            return random.nextBoolean() ? AT_ONCE : random.nextLong(LONGEST_READ_NANOS);
+            return random.nextBoolean() ? SYNCHRONOUS : random.nextLong(LONGEST_READ_NANOS);
         }
     },
 
@@ -33,7 +33,7 @@ public enum LatencyModel {
      */
     STEADY {
         @Override
-        long messageNanos(SplittableRandom random, NetworkFaults weather) {
+        long messageNanos(SplittableRandom random, NetworkFaults networkFaults) {
             return STEADY_MESSAGE_NANOS;
         }
 
@@ -44,21 +44,21 @@ public enum LatencyModel {
 
         @Override
         long readNanos(SplittableRandom random) {
-            return AT_ONCE;
+            return SYNCHRONOUS;
         }
     };
 
     static final long STEADY_MESSAGE_NANOS = Scenario.MILLIS;
     static final long STEADY_SYNC_NANOS = 5 * Scenario.MILLIS;
 
-    private static final long AT_ONCE = -1;
-    private static final long LONGEST_STRAGGLE_NANOS = 3_000 * Scenario.MILLIS;
+    private static final long SYNCHRONOUS = -1;
+    private static final long MAX_STRAGGLER_DELAY_NANOS = 3_000 * Scenario.MILLIS;
     private static final long SHORTEST_SYNC_NANOS = Scenario.MILLIS / 10;
     private static final long LONGEST_SYNC_NANOS = 5 * Scenario.MILLIS;
     private static final long LONGEST_READ_NANOS = 5 * Scenario.MILLIS;
 
     /** From one node to another. */
-    abstract long messageNanos(SplittableRandom random, NetworkFaults weather);
+    abstract long messageNanos(SplittableRandom random, NetworkFaults networkFaults);
 
     /** Of a disk that is not slow. */
     abstract long syncNanos(SplittableRandom random);

@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.strong.rollback.RunHistory;
-import coterie.replication.testkit.Clock;
+import coterie.replication.testkit.ClockDrift;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Hint;
@@ -30,121 +30,127 @@ final class Machine {
     private static final long HOUR_MILLIS = 3_600_000;
 
     /** What may gather in the log: little in most runs, to see it go into the tables. */
-    private static final long LITTLE_BYTES = 16_000;
+    private static final long MEMTABLE_BYTES = 16_000;
 
     /** One of so many scans finds the shard too busy. */
-    private static final int REJECTED_READS = 200;
+    private static final int REJECTED_READ_ONE_IN = 200;
 
     private final SimulatedCluster cluster;
     private final NodeId id;
     private final Disks disks;
-    private final long[] slownessNanos;
+    private final long[] extraSyncNanos;
     private final SplittableRandom random;
-    private final Clock clock;
-    private final Map<TreeQuery, TreeView> trees = new HashMap<>();
-    private @Nullable StateDisk metadataLog;
-    private StateDisk lives = new StateDisk(RunHistory.NONE.encode());
+    private final ClockDrift clock;
+    private final Map<TreeQuery, TreeView> lastTreeViews = new HashMap<>();
+    private @Nullable StateDisk metadataLogDisk;
+    private StateDisk runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
     private @Nullable SimulatedProcess process;
     private boolean retired;
-    private boolean givenUp;
+    private boolean declaredDead;
     private long clockSkewMillis;
     private boolean stopping;
-    private long wipedAtNanos = -1;
-    private long givenUpAtNanos = -1;
-    private long putBackAtNanos = -1;
+    private long wipedOrRestoredAtNanos = -1;
+    private long declaredDeadAtNanos = -1;
+    private long restoredAtNanos = -1;
 
     /** The greatest order of a life that was lost with a disk. */
-    private long lostOrder = -1;
+    private long maxWipedRunOrder = -1;
 
-    private boolean startedBehindLostLife;
+    private boolean startedWithClockBehindWipedRun;
     private long fileIdentity = 1;
-    private long sinceAtWipe = -1;
-    private boolean isCopyUnchecked;
+    private long minCheckedOrderAtWipe = -1;
+    private boolean isRollbackCheckPending;
 
     /**
      * @param clock by which its processes live
      */
-    Machine(SimulatedCluster cluster, NodeId id, int shards, SplittableRandom random, Clock clock) {
+    Machine(
+            SimulatedCluster cluster,
+            NodeId id,
+            int shards,
+            SplittableRandom random,
+            ClockDrift clock) {
         this.cluster = cluster;
         this.id = id;
         this.random = random;
         this.clock = clock;
-        this.slownessNanos = new long[shards];
+        this.extraSyncNanos = new long[shards];
         this.disks = new Disks(cluster.partitioner(), shards);
     }
 
     /** Its processes keep here from now on what they agree on. */
-    void keepAgreement(StateDisk disk) {
-        metadataLog = disk;
+    void setMetadataLogDisk(StateDisk disk) {
+        metadataLogDisk = disk;
     }
 
     /** Starts a process, unless one runs, or the machine is out of use. */
     void start() {
-        startedBehindLostLife |= wallMillis() <= lostOrder;
-        if (process == null && !retired && isOutside()) {
-            cluster.doorkeeper().awaits(this);
+        startedWithClockBehindWipedRun |= wallMillis() <= maxWipedRunOrder;
+        if (process == null && !retired && needsToJoin()) {
+            cluster.joinSimulator().joinWithRetries(this);
         } else if (process == null && !retired) {
-            cluster.schedule().note("start", id.value());
-            cluster.keptHints().checkAllOf(this);
+            cluster.scheduler().trace("start", id.value());
+            cluster.hintChecker().checkStoredHints(this);
             stopping = false;
-            SimulatedProcess starting = new SimulatedProcess(cluster, this, random.split());
-            process = starting;
-            starting.start();
+            SimulatedProcess newProcess = new SimulatedProcess(cluster, this, random.split());
+            process = newProcess;
+            newProcess.start();
         }
     }
 
     /** Whether it knows nothing of what the cluster agrees on, and has to be let in first. */
-    private boolean isOutside() {
-        return metadataLog == null && cluster.scenario().turnover().agreed();
+    private boolean needsToJoin() {
+        return metadataLogDisk == null && cluster.scenario().churn().hasMetadataLog();
     }
 
     /** Whether it has an acceptor of that incarnation. */
-    boolean mayVoteAs(long incarnation) {
+    boolean canVoteAs(long incarnation) {
         return !retired
-                && metadataLog != null
-                && cluster.logs().read(metadataLog.found()).incarnation() == incarnation;
+                && metadataLogDisk != null
+                && cluster.logProtocol().decode(metadataLogDisk.read()).incarnation()
+                        == incarnation;
     }
 
     /** Ends the process at once; what its disks had not synced is lost. */
     void crash() {
-        SimulatedProcess dying = process;
-        if (dying != null) {
-            cluster.schedule().note("crash", id.value());
-            if (disks.hints() > 0) {
-                cluster.befell(CoverageEvent.CRASHED_WITH_HINTS);
+        SimulatedProcess crashedProcess = process;
+        if (crashedProcess != null) {
+            cluster.scheduler().trace("crash", id.value());
+            if (disks.hintCount() > 0) {
+                cluster.recordCoverage(CoverageEvent.CRASHED_WITH_HINTS);
             }
             process = null;
-            dying.die();
-            lives.crash(random);
-            if (metadataLog != null) {
-                metadataLog.crash(random);
+            crashedProcess.die();
+            runHistoryDisk.crash(random);
+            if (metadataLogDisk != null) {
+                metadataLogDisk.crash(random);
             }
         }
     }
 
     /** Is held for dead, and will be removed: whatever it still says counts for nothing. */
-    void giveUp() {
-        givenUp = true;
-        givenUpAtNanos = cluster.schedule().now();
+    void declareDead() {
+        declaredDead = true;
+        declaredDeadAtNanos = cluster.scheduler().now();
         retire();
     }
 
-    boolean isGivenUp() {
-        return givenUp;
+    boolean isDeclaredDead() {
+        return declaredDead;
     }
 
     /** Goes out of use, with all that it holds. */
     void retire() {
         if (!retired) {
-            cluster.schedule().note("retire", id.value());
+            cluster.scheduler().trace("retire", id.value());
             crash();
             retired = true;
-            cluster.keptHints().gone(this);
+            cluster.hintChecker().onMachineRetired(this);
         }
     }
 
     /** Comes into use again, though it was given up, with all that it held then. */
-    void comeBack() {
+    void reactivate() {
         retired = false;
         start();
     }
@@ -157,51 +163,51 @@ final class Machine {
      * Closes the process's storage, which marks it as cleanly shut down, and ends the process some
      * time later.
      */
-    void stop(long lingeringNanos, Runnable then) {
-        SimulatedProcess closing = process;
-        if (closing == null || stopping) {
+    void stopCleanly(long exitDelayNanos, Runnable onStopped) {
+        SimulatedProcess stoppingProcess = process;
+        if (stoppingProcess == null || stopping) {
             return;
         }
         stopping = true;
-        cluster.schedule().note("stop", id.value());
-        int[] open = {closing.engines().size()};
-        for (SimulatedShard shard : closing.engines()) {
+        cluster.scheduler().trace("stop", id.value());
+        int[] openShards = {stoppingProcess.shards().size()};
+        for (SimulatedShard shard : stoppingProcess.shards()) {
             shard.engine()
                     .close(() -> {
-                        if (--open[0] == 0) {
-                            cluster.schedule()
+                        if (--openShards[0] == 0) {
+                            cluster.scheduler()
                                     .after(
-                                            lingeringNanos,
+                                            exitDelayNanos,
                                             id + " has stopped",
-                                            () -> end(closing, then));
+                                            () -> finishStop(stoppingProcess, onStopped));
                         }
                     });
         }
     }
 
-    private void end(SimulatedProcess closing, Runnable then) {
-        if (process == closing) {
+    private void finishStop(SimulatedProcess stoppingProcess, Runnable onStopped) {
+        if (process == stoppingProcess) {
             crash();
-            then.run();
+            onStopped.run();
         }
     }
 
     /** Opens what a disk holds. Where a start fails for want of room, an operator makes some. */
-    SimulatedShard open(
+    SimulatedShard openShard(
             int shard,
             SimulatedProcess owner,
             SimulatedMailbox mailbox,
             SplittableRandom engineRandom) {
         try {
-            return tryToOpen(shard, owner, mailbox, engineRandom);
-        } catch (UncheckedIOException full) {
-            cluster.schedule().note("full at its start", id + " " + full.getMessage());
-            disks.disk(shard).mend();
-            return tryToOpen(shard, owner, mailbox, engineRandom);
+            return tryToOpenShard(shard, owner, mailbox, engineRandom);
+        } catch (UncheckedIOException diskFull) {
+            cluster.scheduler().trace("full at its start", id + " " + diskFull.getMessage());
+            disks.disk(shard).clearFaults();
+            return tryToOpenShard(shard, owner, mailbox, engineRandom);
         }
     }
 
-    private SimulatedShard tryToOpen(
+    private SimulatedShard tryToOpenShard(
             int shard,
             SimulatedProcess owner,
             SimulatedMailbox mailbox,
@@ -209,32 +215,35 @@ final class Machine {
         String name = id + "." + shard + " sync";
         PlantedFault fault = cluster.scenario().fault();
         if (fault == PlantedFault.KEEPS_BIRTH) {
-            disks.disk(shard).keepBirths();
+            disks.disk(shard).keepActorOfCorruptRecords();
         }
         SimulatedShard opened =
                 new SimulatedShard(
                         disks.disk(shard),
                         cluster.partitioner(),
                         settings(fault),
-                        new SimulatedShard.World(
+                        new SimulatedShard.ShardEnvironment(
                                 mailbox,
                                 (nanos, task) ->
-                                        cluster.schedule()
-                                                .after(nanos, name, () -> owner.run(task)),
-                                cluster.schedule()::now,
+                                        cluster.scheduler()
+                                                .after(nanos, name, () -> owner.runIfAlive(task)),
+                                cluster.scheduler()::now,
                                 this::wallMillis,
                                 () ->
-                                        slownessNanos[shard]
-                                                + cluster.scenario().pace().syncNanos(engineRandom),
+                                        extraSyncNanos[shard]
+                                                + cluster.scenario()
+                                                        .latency()
+                                                        .syncNanos(engineRandom),
                                 fault == PlantedFault.KEEPS_INCARNATION
-                                        ? always(shard)
+                                        ? constantRandom(shard)
                                         : engineRandom));
-        opened.rejectReads(() -> engineRandom.nextInt(REJECTED_READS) == 0 && !cluster.isHealing());
+        opened.rejectReads(
+                () -> engineRandom.nextInt(REJECTED_READ_ONE_IN) == 0 && !cluster.isHealing());
         return opened;
     }
 
     /** A shard that draws its incarnations from this has the same one in each of its lives. */
-    private RandomGenerator always(int shard) {
+    private RandomGenerator constantRandom(int shard) {
         long number = id.hashCode() * 31L + shard;
         return () -> number;
     }
@@ -244,9 +253,9 @@ final class Machine {
         StorageSettings settings =
                 StorageSettings.defaults(1)
                         .withQueue(64, 64L << 20)
-                        .withHintBytes(scenario.upkeep().hintBytes())
-                        .withOverlayBytes(LITTLE_BYTES)
-                        .withKeptIdle(scenario.keptIdle());
+                        .withMaxHintBytes(scenario.repairConfig().maxHintBytes())
+                        .withMemtableBytes(MEMTABLE_BYTES)
+                        .withMaxPrunableEntries(scenario.maxPrunableContextEntries());
         return fault == PlantedFault.ACKNOWLEDGES_EARLY
                 ? settings.withDurability(Durability.ASYNC, Duration.ofMillis(200))
                 : settings;
@@ -257,21 +266,23 @@ final class Machine {
         if (process != null) {
             throw new IllegalStateException(id + " runs");
         }
-        cluster.schedule().note("wipe", id + " " + shards);
-        boolean withHints = disks.hints() > 0;
-        wipedAtNanos = cluster.schedule().now();
+        cluster.scheduler().trace("wipe", id + " " + shards);
+        boolean hadHints = disks.hintCount() > 0;
+        wipedOrRestoredAtNanos = cluster.scheduler().now();
         shards.forEach(disks::wipe);
-        if (shards.size() == disks.shards()) {
-            storedLives().own().forEach(life -> lostOrder = Math.max(lostOrder, life.order()));
-            startedBehindLostLife = false;
-            metadataLog = null;
-            lives = new StateDisk(RunHistory.NONE.encode());
+        if (shards.size() == disks.shardCount()) {
+            storedRunHistory()
+                    .localRuns()
+                    .forEach(run -> maxWipedRunOrder = Math.max(maxWipedRunOrder, run.runOrder()));
+            startedWithClockBehindWipedRun = false;
+            metadataLogDisk = null;
+            runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
         }
-        sinceAtWipe = storedLives().since();
-        cluster.keptHints().wiped(this, shards);
-        cluster.befell(CoverageEvent.DISK_LOST);
-        if (withHints && disks.hints() == 0) {
-            cluster.befell(CoverageEvent.HINTS_LOST_WITH_DISK);
+        minCheckedOrderAtWipe = storedRunHistory().minCheckedOrder();
+        cluster.hintChecker().onDisksWiped(this, shards);
+        cluster.recordCoverage(CoverageEvent.DISK_LOST);
+        if (hadHints && disks.hintCount() == 0) {
+            cluster.recordCoverage(CoverageEvent.HINTS_LOST_WITH_DISK);
         }
     }
 
@@ -279,33 +290,35 @@ final class Machine {
      * Puts copies in the place of all disks that were made of them some time ago, while no process
      * runs, and remembers when.
      */
-    void putBack(List<SimulatedDisk> copies, byte[] livesThen) {
+    void restore(List<SimulatedDisk> copies, byte[] encodedRunHistory) {
         if (process != null) {
             throw new IllegalStateException(id + " runs");
         }
-        cluster.schedule().note("put back", id.value());
-        wipedAtNanos = cluster.schedule().now();
-        putBackAtNanos = wipedAtNanos;
-        disks.putBack(copies);
-        lives = new StateDisk(livesThen);
-        cluster.keptHints().wiped(this, IntStream.range(0, copies.size()).boxed().toList());
-        cluster.befell(CoverageEvent.DISK_PUT_BACK);
+        cluster.scheduler().trace("put back", id.value());
+        wipedOrRestoredAtNanos = cluster.scheduler().now();
+        restoredAtNanos = wipedOrRestoredAtNanos;
+        disks.restore(copies);
+        runHistoryDisk = new StateDisk(encodedRunHistory);
+        cluster.hintChecker()
+                .onDisksWiped(this, IntStream.range(0, copies.size()).boxed().toList());
+        cluster.recordCoverage(CoverageEvent.DISK_ROLLED_BACK);
     }
 
     /** Gives its files another identity, as copying them one by one does. */
-    void copyFiles() {
+    void changeFileIdentity() {
         fileIdentity++;
-        isCopyUnchecked = true;
+        isRollbackCheckPending = true;
     }
 
     /**
      * Whether it was restored, or lost a disk and has not yet recorded that in its lives. A clock
      * that was set back can also make a lost life look newer than the new disk.
      */
-    boolean mayBeAccused() {
-        return putBackAtNanos >= 0
-                || storedLives().since() == sinceAtWipe
-                || (startedBehindLostLife && storedLives().since() <= lostOrder);
+    boolean canAppearRolledBack() {
+        return restoredAtNanos >= 0
+                || storedRunHistory().minCheckedOrder() == minCheckedOrderAtWipe
+                || (startedWithClockBehindWipedRun
+                        && storedRunHistory().minCheckedOrder() <= maxWipedRunOrder);
     }
 
     long fileIdentity() {
@@ -313,24 +326,27 @@ final class Machine {
     }
 
     /** When its disks were last replaced by older copies, or -1. */
-    long putBackAtNanos() {
-        return putBackAtNanos;
+    long restoredAtNanos() {
+        return restoredAtNanos;
     }
 
     /** Whether since then it has lost what it held: its disks were wiped, or it was given up. */
-    boolean hasLostSince(long nanos) {
-        return wipedAtNanos >= nanos || givenUpAtNanos >= nanos;
+    boolean hasLostDataSince(long nanos) {
+        return wipedOrRestoredAtNanos >= nanos || declaredDeadAtNanos >= nanos;
     }
 
     /** When a disk of it last forgot what it held, wiped or put back, or -1. */
-    long wipedAtNanos() {
-        return wipedAtNanos;
+    long wipedOrRestoredAtNanos() {
+        return wipedOrRestoredAtNanos;
     }
 
     /** Whether it lost a disk and does not yet know again all that the others do. */
-    boolean hasForgotten() {
-        isCopyUnchecked = isCopyUnchecked && !retired && storedLives().identity() != fileIdentity;
-        return isCopyUnchecked || (wipedAtNanos >= 0 && disks.haveForgotten());
+    boolean isRecovering() {
+        isRollbackCheckPending =
+                isRollbackCheckPending
+                        && !retired
+                        && storedRunHistory().fileIdentity() != fileIdentity;
+        return isRollbackCheckPending || (wipedOrRestoredAtNanos >= 0 && disks.needRecovery());
     }
 
     Disks disks() {
@@ -338,111 +354,111 @@ final class Machine {
     }
 
     /** What is on the disk under the key, whether or not a process runs. */
-    RecordLookup durably(Key key) {
-        return disks.own(key);
+    RecordLookup durableRecord(Key key) {
+        return disks.readRecord(key);
     }
 
     /** Damages the record of the key, if there is one. */
-    void damage(Key key) {
-        if (disks.damage(key)) {
-            cluster.schedule().note("damage", id + " " + key);
-            cluster.befell(CoverageEvent.RECORD_ROTTED);
+    void corruptRecord(Key key) {
+        if (disks.corruptRecord(key)) {
+            cluster.scheduler().trace("damage", id + " " + key);
+            cluster.recordCoverage(CoverageEvent.RECORD_CORRUPTED);
         }
     }
 
     /** Damages what it keeps of the key for another node, if it keeps anything. */
-    void damageHint(NodeId target, Key key) {
+    void corruptHint(NodeId target, Key key) {
         Hint hint = disks.hint(target, key);
-        if (hint != null && disks.damageHint(target, key)) {
-            cluster.schedule().note("damage", id + " " + key + " for " + target);
-            cluster.keptHints().rotted(this, target, key, hint);
-            cluster.befell(CoverageEvent.HINT_ROTTED);
+        if (hint != null && disks.corruptHint(target, key)) {
+            cluster.scheduler().trace("damage", id + " " + key + " for " + target);
+            cluster.hintChecker().onHintCorrupted(this, target, key, hint);
+            cluster.recordCoverage(CoverageEvent.HINT_CORRUPTED);
         }
     }
 
     /** Ends all that troubles the disks. */
-    void mendDisks() {
-        Arrays.fill(slownessNanos, 0);
-        disks.mend();
+    void clearDiskFaults() {
+        Arrays.fill(extraSyncNanos, 0);
+        disks.clearFaults();
     }
 
     /** Makes each sync of a disk take so much longer. */
-    void slowDown(int shard, long nanos) {
-        cluster.schedule().note("slow disk", id + " " + shard + " " + nanos);
-        slownessNanos[shard] = nanos;
+    void slowDownDisk(int shard, long nanos) {
+        cluster.scheduler().trace("slow disk", id + " " + shard + " " + nanos);
+        extraSyncNanos[shard] = nanos;
     }
 
     /** Leaves no room on a disk but the reserve, or not even that. */
-    void fill(int shard, boolean reserveToo) {
-        cluster.schedule().note("full disk", id + " " + shard + " " + reserveToo);
-        disks.disk(shard).fill(reserveToo);
+    void fillDisk(int shard, boolean includingReserve) {
+        cluster.scheduler().trace("full disk", id + " " + shard + " " + includingReserve);
+        disks.disk(shard).fill(includingReserve);
     }
 
     /** Lets a disk fail at its next commit, or say so though it has stored it. */
-    void failCommit(int shard, boolean stored) {
-        cluster.schedule().note("failing disk", id + " " + shard + " " + stored);
+    void failNextCommit(int shard, boolean stored) {
+        cluster.scheduler().trace("failing disk", id + " " + shard + " " + stored);
         disks.disk(shard)
                 .failSync(
                         stored,
                         () ->
-                                cluster.befell(
+                                cluster.recordCoverage(
                                         stored
                                                 ? CoverageEvent.FAILED_COMMIT_STORED
                                                 : CoverageEvent.COMMIT_FAILED));
     }
 
     void setClockSkewMillis(long millis) {
-        cluster.schedule().note("clock", id + " " + millis);
+        cluster.scheduler().trace("clock", id + " " + millis);
         clockSkewMillis = millis;
         if (Math.abs(millis) > HOUR_MILLIS) {
-            cluster.befell(CoverageEvent.CLOCK_AN_HOUR_OFF);
+            cluster.recordCoverage(CoverageEvent.CLOCK_AN_HOUR_OFF);
         }
     }
 
     long wallMillis() {
-        return cluster.schedule().time().wallMillis() + clockSkewMillis;
+        return cluster.scheduler().time().wallMillis() + clockSkewMillis;
     }
 
     @Nullable SimulatedProcess process() {
         return process;
     }
 
-    @Nullable StateDisk metadataLog() {
-        return metadataLog;
+    @Nullable StateDisk metadataLogDisk() {
+        return metadataLogDisk;
     }
 
     /** What it remembers of its own lives and of other machines'. */
-    StateDisk lives() {
-        return lives;
+    StateDisk runHistoryDisk() {
+        return runHistoryDisk;
     }
 
-    RunHistory storedLives() {
+    RunHistory storedRunHistory() {
         try {
-            return RunHistory.decode(lives.found());
+            return RunHistory.decode(runHistoryDisk.read());
         } catch (MalformedException malformed) {
             throw new IllegalStateException("a node saves what cannot be read", malformed);
         }
     }
 
     /** The last trees that each request about them was answered with. */
-    Map<TreeQuery, TreeView> trees() {
-        return trees;
+    Map<TreeQuery, TreeView> lastTreeViews() {
+        return lastTreeViews;
     }
 
-    Clock clock() {
+    ClockDrift clock() {
         return clock;
     }
 
     /** How much longer than others the disk's syncs take. */
-    long slowness(int shard) {
-        return slownessNanos[shard];
+    long extraSyncNanos(int shard) {
+        return extraSyncNanos[shard];
     }
 
     NodeId id() {
         return id;
     }
 
-    int shards() {
-        return disks.shards();
+    int shardCount() {
+        return disks.shardCount();
     }
 }

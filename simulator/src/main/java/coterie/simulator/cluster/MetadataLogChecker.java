@@ -49,78 +49,83 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetadataLogChecker {
 
-    private final Violations findings;
-    private final TreeMap<LogSlot, Entry> chosen = new TreeMap<>();
-    private final TreeMap<LogSlot, ClusterMetadata> states = new TreeMap<>();
+    private final Violations violations;
+    private final TreeMap<LogSlot, Entry> chosenEntries = new TreeMap<>();
+    private final TreeMap<LogSlot, ClusterMetadata> metadataBySlot = new TreeMap<>();
     private final TreeMap<Epoch, Topology> topologies = new TreeMap<>();
-    private final Map<NodeId, LogSlot> reached = new TreeMap<>();
-    private final Map<NodeId, LogSlot> saved = new TreeMap<>();
-    private final Map<Vote, Map<NodeId, Long>> ballots = new LinkedHashMap<>();
-    private final List<Consumer<Membership>> onEpoch = new ArrayList<>();
-    private final TreeMap<LogSlot, HistoryItem> items = new TreeMap<>();
-    private final Map<QuorumReceipt, Topology> newestWhenSent = new HashMap<>();
-    private ClusterMetadata latest;
+    private final Map<NodeId, LogSlot> publishedSlots = new TreeMap<>();
+    private final Map<NodeId, LogSlot> savedSlots = new TreeMap<>();
+    private final Map<Vote, Map<NodeId, Long>> votersByVote = new LinkedHashMap<>();
+    private final List<Consumer<Membership>> epochListeners = new ArrayList<>();
+    private final TreeMap<LogSlot, HistoryItem> latestItemBySlot = new TreeMap<>();
+    private final Map<QuorumReceipt, Topology> topologyAtReply = new HashMap<>();
+    private ClusterMetadata latestMetadata;
     private Voters voters;
 
-    MetadataLogChecker(Violations findings, ClusterMetadata initial, Voters voters) {
-        this.findings = findings;
+    MetadataLogChecker(Violations violations, ClusterMetadata initial, Voters voters) {
+        this.violations = violations;
         this.voters = voters;
-        this.latest = initial;
-        states.put(LogSlot.ZERO, initial);
+        this.latestMetadata = initial;
+        metadataBySlot.put(LogSlot.ZERO, initial);
         topologies.put(initial.membership().epoch(), initial.membership().topology());
     }
 
     /** A node's disk has this. */
-    void saved(NodeId node, DurableState state) {
-        LogSlot known = saved.getOrDefault(node, LogSlot.ZERO);
-        for (Map.Entry<LogSlot, Entry> one : state.entries().tailMap(known.next()).entrySet()) {
-            learned(node, one.getKey(), one.getValue());
+    void onSaved(NodeId node, DurableState state) {
+        LogSlot lastSavedSlot = savedSlots.getOrDefault(node, LogSlot.ZERO);
+        for (Map.Entry<LogSlot, Entry> slotEntry :
+                state.entries().tailMap(lastSavedSlot.next()).entrySet()) {
+            recordChosen(node, slotEntry.getKey(), slotEntry.getValue());
         }
         if (!state.entries().isEmpty()) {
-            saved.put(node, state.entries().lastKey());
+            savedSlots.put(node, state.entries().lastKey());
         }
         switch (state.votes()) {
             case AcceptorState(var _, Vote vote) when vote != null ->
-                    ballots.computeIfAbsent(vote, _ -> new TreeMap<>())
+                    votersByVote
+                            .computeIfAbsent(vote, _ -> new TreeMap<>())
                             .put(node, state.incarnation());
-            case RaftState raft -> note(raft.history());
-            case ZabState zab -> note(zab.history());
+            case RaftState raft -> recordUncommittedItems(raft.history());
+            case ZabState zab -> recordUncommittedItems(zab.history());
             default -> {}
         }
-        LogSlot covered = state.snapshot().slot();
-        if (covered.equals(states.lastKey().next())) {
-            countVotes(node, covered);
+        LogSlot snapshotSlot = state.snapshot().slot();
+        if (snapshotSlot.equals(metadataBySlot.lastKey().next())) {
+            inferChosenEntryFromVotes(node, snapshotSlot);
         }
 
         for (HistoryItem item :
-                items.subMap(
-                                states.lastKey(),
+                latestItemBySlot
+                        .subMap(
+                                metadataBySlot.lastKey(),
                                 false,
-                                Collections.max(List.of(covered, states.lastKey())),
+                                Collections.max(List.of(snapshotSlot, metadataBySlot.lastKey())),
                                 true)
                         .values()) {
-            learned(node, states.lastKey().next(), Objects.requireNonNull(item.decision()));
+            recordChosen(
+                    node, metadataBySlot.lastKey().next(), Objects.requireNonNull(item.decision()));
         }
-        ClusterMetadata then = states.get(covered);
-        findings.require(
-                then != null && isSame(then, state.snapshot().state().toArray()),
+        ClusterMetadata expectedState = metadataBySlot.get(snapshotSlot);
+        violations.require(
+                expectedState != null
+                        && matchesEncoding(expectedState, state.snapshot().state().toArray()),
                 Rule.ONE_DECISION,
-                node + " has another state at slot " + covered);
+                node + " has another state at slot " + snapshotSlot);
     }
 
     /**
      * A snapshot can reach a disk before its last entry does, so the saved votes tell what was
      * chosen.
      */
-    private void countVotes(NodeId node, LogSlot slot) {
-        Voters entitled = voters;
-        ballots.forEach((vote, cast) -> {
-            long valid =
-                    cast.entrySet().stream()
-                            .filter(one -> entitled.admits(one.getKey(), one.getValue()))
+    private void inferChosenEntryFromVotes(NodeId node, LogSlot slot) {
+        Voters currentVoters = voters;
+        votersByVote.forEach((vote, incarnationByVoter) -> {
+            long validVotes =
+                    incarnationByVoter.entrySet().stream()
+                            .filter(voter -> currentVoters.admits(voter.getKey(), voter.getValue()))
                             .count();
-            if (vote.slot().equals(slot) && valid >= entitled.majority()) {
-                learned(node, slot, vote.entry());
+            if (vote.slot().equals(slot) && validVotes >= currentVoters.majority()) {
+                recordChosen(node, slot, vote.entry());
             }
         });
     }
@@ -129,150 +134,159 @@ final class MetadataLogChecker {
      * For the same reason the latest item for each slot is noted of Raft and ZAB; entries that
      * reach a disk later are held against it.
      */
-    private void note(History history) {
-        HistoryPosition mark = history.committed();
-        for (HistoryItem item : history.after(mark.stamp())) {
-            mark = mark.after(item);
+    private void recordUncommittedItems(History history) {
+        HistoryPosition position = history.committed();
+        for (HistoryItem item : history.itemsAfter(position.id())) {
+            position = position.after(item);
             if (item.decision() != null) {
-                items.merge(
-                        mark.slot(),
+                latestItemBySlot.merge(
+                        position.slot(),
                         item,
-                        (one, other) -> one.stamp().isBefore(other.stamp()) ? other : one);
+                        (existing, candidate) ->
+                                existing.id().isBefore(candidate.id()) ? candidate : existing);
             }
         }
     }
 
-    private static boolean isSame(ClusterMetadata state, byte[] other) {
-        return other.length == 0 || Arrays.equals(MetadataCodec.encode(state), other);
+    private static boolean matchesEncoding(ClusterMetadata state, byte[] encoded) {
+        return encoded.length == 0 || Arrays.equals(MetadataCodec.encode(state), encoded);
     }
 
-    private void learned(NodeId node, LogSlot slot, Entry entry) {
-        Entry before = chosen.putIfAbsent(slot, entry);
-        findings.require(
-                before == null || before.equals(entry),
+    private void recordChosen(NodeId node, LogSlot slot, Entry entry) {
+        Entry previous = chosenEntries.putIfAbsent(slot, entry);
+        violations.require(
+                previous == null || previous.equals(entry),
                 Rule.ONE_DECISION,
-                node + " has " + entry + " in slot " + slot + ", where " + before + " stands");
-        if (before == null && chosen.firstKey().equals(LogSlot.FIRST)) {
-            while (chosen.containsKey(states.lastKey().next())) {
-                apply(states.lastKey().next());
+                node + " has " + entry + " in slot " + slot + ", where " + previous + " stands");
+        if (previous == null && chosenEntries.firstKey().equals(LogSlot.FIRST)) {
+            while (chosenEntries.containsKey(metadataBySlot.lastKey().next())) {
+                apply(metadataBySlot.lastKey().next());
             }
         }
     }
 
     private void apply(LogSlot slot) {
-        Entry entry = Objects.requireNonNull(chosen.get(slot));
-        if (entry instanceof Entry.Command command && counts(slot, entry.id())) {
+        Entry entry = Objects.requireNonNull(chosenEntries.get(slot));
+        if (entry instanceof Entry.Command command && takesEffect(slot, entry.id())) {
             try {
                 ClusterMetadata next =
-                        latest.apply(MetadataCodec.decodeCommand(command.bytes().toArray()))
+                        latestMetadata
+                                .apply(MetadataCodec.decodeCommand(command.bytes().toArray()))
                                 .state();
-                checkStep(latest, next);
-                boolean isNewEpoch = !next.membership().epoch().equals(latest.membership().epoch());
-                latest = next;
+                checkTransition(latestMetadata, next);
+                boolean isNewEpoch =
+                        !next.membership().epoch().equals(latestMetadata.membership().epoch());
+                latestMetadata = next;
                 // A listener may start a node whose disk has this slot.
-                states.put(slot, next);
+                metadataBySlot.put(slot, next);
                 if (isNewEpoch) {
-                    onEpoch.forEach(listener -> listener.accept(next.membership()));
+                    epochListeners.forEach(listener -> listener.accept(next.membership()));
                 }
             } catch (MalformedException malformed) {
-                findings.broken(Rule.ONE_DECISION, "slot " + slot + ": " + malformed);
+                violations.report(Rule.ONE_DECISION, "slot " + slot + ": " + malformed);
             }
         }
         if (entry instanceof Entry.ChangeVoters change
-                && counts(slot, entry.id())
+                && takesEffect(slot, entry.id())
                 && change.before().equals(voters)) {
             voters = change.after();
         }
-        states.put(slot, latest);
+        metadataBySlot.put(slot, latestMetadata);
     }
 
     /** A proposal counts once, and within so many slots of its birth. */
-    private boolean counts(LogSlot slot, ProposalId id) {
-        boolean inTime =
-                id.bornAfter().isBefore(slot)
-                        && !id.bornAfter().plus(ProposalId.WINDOW_SLOTS).isBefore(slot);
-        return inTime
-                && chosen.headMap(slot).values().stream().noneMatch(one -> one.id().equals(id));
+    private boolean takesEffect(LogSlot slot, ProposalId id) {
+        boolean inWindow =
+                id.createdAfter().isBefore(slot)
+                        && !id.createdAfter().plus(ProposalId.WINDOW_SLOTS).isBefore(slot);
+        return inWindow
+                && chosenEntries.headMap(slot).values().stream()
+                        .noneMatch(entry -> entry.id().equals(id));
     }
 
     /** Whether anything has been agreed on yet, for which all founding voters must have met. */
-    boolean isFounded() {
-        return !chosen.isEmpty();
+    boolean isBootstrapped() {
+        return !chosenEntries.isEmpty();
     }
 
     /** The listener hears of every epoch as soon as it is known to any disk. */
-    void onEpoch(Consumer<Membership> listener) {
-        onEpoch.add(listener);
+    void addEpochListener(Consumer<Membership> listener) {
+        epochListeners.add(listener);
     }
 
-    private void checkStep(ClusterMetadata before, ClusterMetadata after) {
+    private void checkTransition(ClusterMetadata before, ClusterMetadata after) {
         Epoch from = before.membership().epoch();
         Epoch to = after.membership().epoch();
-        findings.require(
+        violations.require(
                 to.equals(from) || to.equals(from.next()),
                 Rule.EPOCHS_FOLLOW,
                 "epoch " + to + " comes after epoch " + from);
         if (!to.equals(from)) {
             Topology topology = after.membership().topology();
             topologies.put(to, topology);
-            checkWhole(topology.reads());
-            if (topology.also() != null) {
-                checkWhole(topology.also());
+            checkReplicaPlacement(topology.readRing());
+            if (topology.extraWriteRing() != null) {
+                checkReplicaPlacement(topology.extraWriteRing());
             }
         }
     }
 
     /** Every partition has as many distinct replicas as are asked for, as long as members last. */
-    private void checkWhole(Ring ring) {
-        Set<NodeId> claiming = new TreeSet<>();
-        ring.members().stream().filter(Member::claims).map(Member::id).forEach(claiming::add);
-        int most = Math.min(claiming.size(), StoredRecord.MAX_COPIES);
+    private void checkReplicaPlacement(Ring ring) {
+        Set<NodeId> owners = new TreeSet<>();
+        ring.members().stream()
+                .filter(Member::canOwnPartitions)
+                .map(Member::id)
+                .forEach(owners::add);
+        int replicaCount = Math.min(owners.size(), StoredRecord.MAX_REPLICA_COUNT);
         for (PartitionId partition : ring.partitioner().all()) {
-            List<NodeId> primaries = ring.preferenceList(partition, most).primaries();
-            findings.require(
-                    primaries.size() == most
-                            && new HashSet<>(primaries).size() == most
-                            && claiming.containsAll(primaries),
+            List<NodeId> primaries = ring.preferenceList(partition, replicaCount).primaries();
+            violations.require(
+                    primaries.size() == replicaCount
+                            && new HashSet<>(primaries).size() == replicaCount
+                            && owners.containsAll(primaries),
                     Rule.RINGS_ARE_WHOLE,
                     ring + " has partition " + partition + " at " + primaries);
         }
     }
 
     /** A node that lost its disk, or has an old copy of it, may begin behind where it was. */
-    void beginsAnew(NodeId node) {
-        reached.remove(node);
+    void resetProgress(NodeId node) {
+        publishedSlots.remove(node);
     }
 
     /** A node goes by this from now on. */
-    void published(NodeId node, ClusterMetadata state) {
-        LogSlot before = reached.getOrDefault(node, LogSlot.ZERO);
+    void onPublished(NodeId node, ClusterMetadata state) {
+        LogSlot previousSlot = publishedSlots.getOrDefault(node, LogSlot.ZERO);
         byte[] bytes = MetadataCodec.encode(state);
         LogSlot slot = null;
-        for (Map.Entry<LogSlot, ClusterMetadata> one : states.tailMap(before).entrySet()) {
-            if (one.getValue().equals(state) && isSame(one.getValue(), bytes)) {
-                slot = one.getKey();
+        for (Map.Entry<LogSlot, ClusterMetadata> slotEntry :
+                metadataBySlot.tailMap(previousSlot).entrySet()) {
+            if (slotEntry.getValue().equals(state)
+                    && matchesEncoding(slotEntry.getValue(), bytes)) {
+                slot = slotEntry.getKey();
                 break;
             }
         }
-        findings.require(
+        violations.require(
                 slot != null,
                 Rule.EPOCHS_FOLLOW,
                 node
                         + " goes by epoch "
                         + state.membership().epoch()
                         + ", which after slot "
-                        + before
+                        + previousSlot
                         + " is none of the cluster's");
         if (slot != null) {
-            reached.put(node, slot);
+            publishedSlots.put(node, slot);
         }
     }
 
     /** A node sends a message, which may be its answer to a write that it was handed. */
-    void sent(Message message) {
-        if (message instanceof PeerReply.Forwarded reply
+    void onSent(Message message) {
+        if (message instanceof PeerReply.ForwardReply reply
                 && reply.outcome() instanceof WriteOutcome.Written written) {
-            newestWhenSent.put(written.evidence(), latest.membership().topology());
+            topologyAtReply.put(written.receipt(), latestMetadata.membership().topology());
         }
     }
 
@@ -280,20 +294,22 @@ final class MetadataLogChecker {
      * The newest rings when a write's coordinator answered, or later. The answer's way back may
      * take seconds, in which a change of the ring takes the write along like any other.
      *
-     * @param asked the node that the client has asked
+     * @param contactedNode the node that the client has asked
      */
-    Topology newestWhenAnswered(QuorumReceipt evidence, NodeId asked) {
-        Topology now = latest.membership().topology();
-        return evidence.coordinator().equals(asked)
-                ? now
-                : newestWhenSent.getOrDefault(evidence, now);
+    Topology topologyAtResponse(QuorumReceipt receipt, NodeId contactedNode) {
+        Topology currentTopology = latestMetadata.membership().topology();
+        return receipt.coordinator().equals(contactedNode)
+                ? currentTopology
+                : topologyAtReply.getOrDefault(receipt, currentTopology);
     }
 
     /** Whether the reads by the one meet the writes by the other. */
-    static boolean meets(Topology reads, Topology writes, PartitionId partition, int n) {
-        List<NodeId> read = reads.reads().preferenceList(partition, n).primaries();
-        return writes.writeLists(partition, n).stream()
-                .anyMatch(list -> list.primaries().equals(read));
+    static boolean quorumsIntersect(
+            Topology readTopology, Topology writeTopology, PartitionId partition, int n) {
+        List<NodeId> readPrimaries =
+                readTopology.readRing().preferenceList(partition, n).primaries();
+        return writeTopology.writePreferenceLists(partition, n).stream()
+                .anyMatch(list -> list.primaries().equals(readPrimaries));
     }
 
     /** Who votes in the next slot. */
@@ -302,8 +318,8 @@ final class MetadataLogChecker {
     }
 
     /** The newest of what the cluster agreed on. */
-    ClusterMetadata latest() {
-        return latest;
+    ClusterMetadata latestMetadata() {
+        return latestMetadata;
     }
 
     /** By which rings requests went at that epoch; null where nobody has come to it. */

@@ -17,14 +17,14 @@ final class NamedValues {
     private NamedValues() {}
 
     /** A value of at least so many bytes that is known by its name. */
-    static Content named(String name, int bytes) {
+    static Content create(String name, int minBytes) {
         byte[] text = name.getBytes(StandardCharsets.UTF_8);
-        byte[] padded = Arrays.copyOf(text, Math.max(bytes, text.length + 1));
+        byte[] padded = Arrays.copyOf(text, Math.max(minBytes, text.length + 1));
         Arrays.fill(padded, text.length, padded.length, PADDING);
         return new Content("text/plain", padded);
     }
 
-    static String name(Value value) {
+    static String nameOf(Value value) {
         return switch (value) {
             case Content content -> {
                 int length = 0;

@@ -14,54 +14,54 @@ import java.util.SplittableRandom;
 /** Injects one random failure after another until it is stopped. */
 final class Nemesis {
 
-    private static final long LONGEST_TROUBLE_NANOS = 3_000 * Scenario.MILLIS;
+    private static final long LONGEST_FAULT_NANOS = 3_000 * Scenario.MILLIS;
     private static final long LONGEST_STALL_NANOS = 1_500 * Scenario.MILLIS;
     private static final long LONGEST_SYNC_NANOS = 500 * Scenario.MILLIS;
     private static final long LONGEST_WRITE_NANOS = 6 * Scenario.MILLIS;
-    private static final long LONGEST_DRAIN_NANOS = 300 * Scenario.MILLIS;
-    private static final long FARTHEST_CLOCK_MILLIS = 7_200_000;
+    private static final long LONGEST_EXIT_DELAY_NANOS = 300 * Scenario.MILLIS;
+    private static final long MAX_CLOCK_SKEW_MILLIS = 7_200_000;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
-    private final NetworkPartitions cuts;
+    private final NetworkPartitions partitions;
     private final DiskWipes wipes;
-    private final DiskRollbacks oldCopies;
+    private final DiskRollbacks rollbacks;
     private boolean stopped;
-    private int strays;
+    private int misroutedWrites;
 
     Nemesis(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
-        this.cuts = new NetworkPartitions(cluster, random.split());
+        this.partitions = new NetworkPartitions(cluster, random.split());
         this.wipes = new DiskWipes(cluster, random.split());
-        this.oldCopies = new DiskRollbacks(cluster, wipes, random.split());
+        this.rollbacks = new DiskRollbacks(cluster, wipes, random.split());
     }
 
     void start() {
-        repeat(cluster.scenario().troubles().everyNanos(), this::strike);
+        repeat(cluster.scenario().nodeFailures().failureIntervalNanos(), this::injectRandomFailure);
         repeat(
-                cluster.scenario().troubles().damageEveryNanos(),
-                new CorruptionInjector(cluster, random.split())::strike);
-        repeat(cluster.scenario().troubles().wipeEveryNanos(), this::wipe);
-        repeat(cluster.scenario().troubles().wipeEveryNanos(), this::putBack);
-        cluster.onIssue(this::strikeWriter);
+                cluster.scenario().nodeFailures().corruptionIntervalNanos(),
+                new CorruptionInjector(cluster, random.split())::corruptOne);
+        repeat(cluster.scenario().nodeFailures().wipeIntervalNanos(), this::wipe);
+        repeat(cluster.scenario().nodeFailures().wipeIntervalNanos(), this::rollBackDisks);
+        cluster.addDotListener(this::maybeCrashCoordinator);
     }
 
     void stop() {
         stopped = true;
     }
 
-    private void repeat(long everyNanos, Runnable trouble) {
-        if (everyNanos > 0) {
-            long delay = random.nextLong(1, 2 * everyNanos);
-            cluster.schedule()
+    private void repeat(long meanIntervalNanos, Runnable failure) {
+        if (meanIntervalNanos > 0) {
+            long delay = random.nextLong(1, 2 * meanIntervalNanos);
+            cluster.scheduler()
                     .after(
                             delay,
                             "nemesis",
                             () -> {
                                 if (!stopped) {
-                                    trouble.run();
-                                    repeat(everyNanos, trouble);
+                                    failure.run();
+                                    repeat(meanIntervalNanos, failure);
                                 }
                             });
         }
@@ -71,29 +71,29 @@ final class Nemesis {
      * Crashes a node that has just given a write its dot: before the message leaves, while the disk
      * syncs, or after.
      */
-    private void strikeWriter(NodeId node) {
-        if (!stopped && random.nextDouble() < cluster.scenario().troubles().crashes()) {
+    private void maybeCrashCoordinator(NodeId node) {
+        if (!stopped && random.nextDouble() < cluster.scenario().nodeFailures().crashRate()) {
             long delay = random.nextLong(LONGEST_WRITE_NANOS);
             Machine machine = cluster.machine(node);
-            cluster.schedule()
+            cluster.scheduler()
                     .after(delay, "nemesis waits for " + node, () -> crash(List.of(machine)));
         }
     }
 
-    private void strike() {
+    private void injectRandomFailure() {
         Machine machine = pick(cluster.machines());
         switch (random.nextInt(17)) {
             case 0, 1, 2 -> crash(List.of(machine));
             case 3 -> stopCleanly(machine);
-            case 4, 5, 6, 7 -> cuts.strike();
-            case 8, 9, 10 -> cluster.network().mend();
+            case 4, 5, 6, 7 -> partitions.injectRandom();
+            case 8, 9, 10 -> cluster.network().heal();
             case 11 -> stall(machine);
             case 12 ->
                     machine.setClockSkewMillis(
-                            random.nextLong(-FARTHEST_CLOCK_MILLIS, FARTHEST_CLOCK_MILLIS));
-            case 13 -> trouble(machine);
-            case 14 -> misdirect(machine);
-            case 15 -> babble(machine);
+                            random.nextLong(-MAX_CLOCK_SKEW_MILLIS, MAX_CLOCK_SKEW_MILLIS));
+            case 13 -> injectDiskFault(machine);
+            case 14 -> sendMisroutedWrite(machine);
+            case 15 -> fuzzRepairMessages(machine);
             default ->
                     crash(
                             random.nextInt(4) == 0
@@ -110,34 +110,35 @@ final class Nemesis {
     }
 
     private void restartLater(Machine machine) {
-        long down = random.nextLong(1, cluster.scenario().troubles().longestDownNanos());
-        cluster.schedule().after(down, machine.id() + " starts", machine::start);
+        long downtimeNanos =
+                random.nextLong(1, cluster.scenario().nodeFailures().maxDowntimeNanos());
+        cluster.scheduler().after(downtimeNanos, machine.id() + " starts", machine::start);
     }
 
     private void stopCleanly(Machine machine) {
-        machine.stop(random.nextLong(LONGEST_DRAIN_NANOS), () -> restartLater(machine));
+        machine.stopCleanly(random.nextLong(LONGEST_EXIT_DELAY_NANOS), () -> restartLater(machine));
     }
 
     private void wipe() {
-        Machine wiped = wipes.strike();
+        Machine wiped = wipes.wipeRandomMachine();
         if (wiped != null) {
             restartLater(wiped);
         }
     }
 
-    private void putBack() {
+    private void rollBackDisks() {
         // Of what is agreed on no copy may be put back: a node would forget what it has promised.
-        boolean agreed = cluster.scenario().turnover().agreed();
-        Machine machine = agreed ? null : oldCopies.strike();
+        boolean hasMetadataLog = cluster.scenario().churn().hasMetadataLog();
+        Machine machine = hasMetadataLog ? null : rollbacks.backUpOrRestore();
         if (machine != null) {
             restartLater(machine);
         }
     }
 
-    private void babble(Machine machine) {
+    private void fuzzRepairMessages(Machine machine) {
         SimulatedProcess process = machine.process();
         if (process != null) {
-            process.babble(random.nextLong(LONGEST_TROUBLE_NANOS));
+            process.fuzzRepairMessages(random.nextLong(LONGEST_FAULT_NANOS));
         }
     }
 
@@ -145,25 +146,25 @@ final class Nemesis {
      * Brings a machine a write that it has no business with, as from a node that goes by another
      * ring.
      */
-    private void misdirect(Machine machine) {
+    private void sendMisroutedWrite(Machine machine) {
         Ring ring = cluster.ring();
         Key key = pick(cluster.scenario().keys());
         SimulatedProcess process = machine.process();
-        boolean stranger =
+        boolean isNonReplica =
                 !ring.preferenceList(ring.partitioner().of(key), 1).isPrimary(machine.id());
-        if (process != null && stranger && !cluster.scenario().turnover().agreed()) {
-            String name = "stray-" + strays++;
-            cluster.history(key).undone(name, "nothing, since nobody wrote it");
-            Message stray =
+        if (process != null && isNonReplica && !cluster.scenario().churn().hasMetadataLog()) {
+            String name = "stray-" + misroutedWrites++;
+            cluster.history(key).recordRejected(name, "nothing, since nobody wrote it");
+            Message write =
                     new WriteRequest.ForwardWrite(
                             random.nextLong() >>> 1,
                             ring.epoch(),
                             key,
                             null,
-                            NamedValues.named(name, 0),
-                            new QuorumSpec(1, ReplicaCount.Word.ONE, Quorum.Kind.STRICT),
+                            NamedValues.create(name, 0),
+                            new QuorumSpec(1, ReplicaCount.Symbolic.ONE, Quorum.Kind.STRICT),
                             1_000);
-            process.hear(pick(cluster.machines()).id(), stray);
+            process.deliver(pick(cluster.machines()).id(), write);
         }
     }
 
@@ -174,15 +175,19 @@ final class Nemesis {
         }
     }
 
-    private void trouble(Machine machine) {
-        int shard = random.nextInt(machine.shards());
+    private void injectDiskFault(Machine machine) {
+        int shard = random.nextInt(machine.shardCount());
         switch (random.nextInt(4)) {
-            case 0, 1 -> machine.slowDown(shard, random.nextLong(LONGEST_SYNC_NANOS));
-            case 2 -> machine.fill(shard, random.nextBoolean());
-            default -> machine.failCommit(shard, random.nextBoolean());
+            case 0, 1 -> machine.slowDownDisk(shard, random.nextLong(LONGEST_SYNC_NANOS));
+            case 2 -> machine.fillDisk(shard, random.nextBoolean());
+            default -> machine.failNextCommit(shard, random.nextBoolean());
         }
-        long lasting = random.nextLong(1, LONGEST_TROUBLE_NANOS);
-        cluster.schedule().after(lasting, machine.id() + " has its disks back", machine::mendDisks);
+        long durationNanos = random.nextLong(1, LONGEST_FAULT_NANOS);
+        cluster.scheduler()
+                .after(
+                        durationNanos,
+                        machine.id() + " has its disks back",
+                        machine::clearDiskFaults);
     }
 
     private <T> T pick(List<T> choices) {

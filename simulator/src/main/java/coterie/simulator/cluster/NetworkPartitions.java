@@ -22,24 +22,24 @@ final class NetworkPartitions {
         this.random = random;
     }
 
-    void strike() {
-        List<NodeId> nodes = shuffled();
+    void injectRandom() {
+        List<NodeId> nodes = shuffledNodes();
         switch (random.nextInt(10)) {
-            case 0, 1 -> cluster.network().cut(nodes.get(0), nodes.get(1));
-            case 2, 3 -> both(nodes.get(0), nodes.get(1));
+            case 0, 1 -> cluster.network().block(nodes.get(0), nodes.get(1));
+            case 2, 3 -> disconnect(nodes.get(0), nodes.get(1));
             case 4, 5, 6 -> split(nodes);
-            case 7 -> leaveRing(nodes);
-            case 8 -> leaveStar(nodes);
+            case 7 -> reduceToRing(nodes);
+            case 8 -> reduceToStar(nodes);
             default -> flap(nodes.get(0), nodes.get(1), FLAPS);
         }
     }
 
     /** Cuts the network in two. */
     void split() {
-        split(shuffled());
+        split(shuffledNodes());
     }
 
-    private List<NodeId> shuffled() {
+    private List<NodeId> shuffledNodes() {
         List<NodeId> nodes = new ArrayList<>(cluster.nodes());
         for (int i = nodes.size() - 1; i > 0; i--) {
             Collections.swap(nodes, i, random.nextInt(i + 1));
@@ -47,59 +47,59 @@ final class NetworkPartitions {
         return nodes;
     }
 
-    private void both(NodeId one, NodeId other) {
-        cluster.network().cut(one, other);
-        cluster.network().cut(other, one);
+    private void disconnect(NodeId node, NodeId peer) {
+        cluster.network().block(node, peer);
+        cluster.network().block(peer, node);
     }
 
     /** Two sides that do not hear each other, or of which only one hears the other. */
     private void split(List<NodeId> nodes) {
         boolean oneWay = random.nextInt(3) == 0;
-        int here = random.nextInt(1, nodes.size());
-        for (NodeId one : nodes.subList(0, here)) {
-            for (NodeId other : nodes.subList(here, nodes.size())) {
-                cluster.network().cut(one, other);
+        int splitIndex = random.nextInt(1, nodes.size());
+        for (NodeId node : nodes.subList(0, splitIndex)) {
+            for (NodeId peer : nodes.subList(splitIndex, nodes.size())) {
+                cluster.network().block(node, peer);
                 if (!oneWay) {
-                    cluster.network().cut(other, one);
+                    cluster.network().block(peer, node);
                 }
             }
         }
     }
 
     /** Each node hears its two neighbours alone. */
-    private void leaveRing(List<NodeId> nodes) {
+    private void reduceToRing(List<NodeId> nodes) {
         int size = nodes.size();
         for (int i = 0; i < size; i++) {
             for (int j = i + 2; j < size; j++) {
                 if (i > 0 || j < size - 1) {
-                    both(nodes.get(i), nodes.get(j));
+                    disconnect(nodes.get(i), nodes.get(j));
                 }
             }
         }
     }
 
     /** All hear one, and none of the others. */
-    private void leaveStar(List<NodeId> nodes) {
-        List<NodeId> rays = nodes.subList(1, nodes.size());
-        for (NodeId one : rays) {
-            rays.forEach(other -> both(one, other));
+    private void reduceToStar(List<NodeId> nodes) {
+        List<NodeId> leaves = nodes.subList(1, nodes.size());
+        for (NodeId node : leaves) {
+            leaves.forEach(peer -> disconnect(node, peer));
         }
     }
 
     /** Two nodes hear each other now and then. */
-    private void flap(NodeId one, NodeId other, int times) {
-        if (times == 0) {
+    private void flap(NodeId node, NodeId peer, int remainingFlaps) {
+        if (remainingFlaps == 0) {
             return;
         }
-        if (times % 2 == 0) {
-            both(one, other);
+        if (remainingFlaps % 2 == 0) {
+            disconnect(node, peer);
         } else {
-            cluster.network().join(one, other);
+            cluster.network().reconnect(node, peer);
         }
-        cluster.schedule()
+        cluster.scheduler()
                 .after(
                         random.nextLong(LONGEST_FLAP_NANOS),
                         "flapping",
-                        () -> flap(one, other, times - 1));
+                        () -> flap(node, peer, remainingFlaps - 1));
     }
 }

@@ -11,23 +11,23 @@ import coterie.storage.UpdateOutcome;
 interface NodeObserver {
 
     /** Tells nobody. */
-    NodeObserver SILENT = new NodeObserver() {};
+    NodeObserver NONE = new NodeObserver() {};
 
     /** A node sends a message to another one, or to itself. */
-    default void sent(NodeId from, NodeId to, Packet packet) {}
+    default void onSent(NodeId from, NodeId to, Packet packet) {}
 
     /** A message will not arrive. */
-    default void lost(NodeId from, NodeId to, Packet packet) {}
+    default void onLost(NodeId from, NodeId to, Packet packet) {}
 
     /** A node's engine reads what it holds. */
-    default void read(NodeId node, Key key, RecordLookup held) {}
+    default void onRead(NodeId node, Key key, RecordLookup lookup) {}
 
     /** A node's engine has decided what becomes of a record, and begins to sync it. */
-    default void merged(NodeId node, Key key, Change change) {}
+    default void onMerged(NodeId node, Key key, Change change) {}
 
     /** An update of a node's engine has ended. */
-    default void completed(NodeId node, Key key, UpdateOutcome outcome) {}
+    default void onCompleted(NodeId node, Key key, UpdateOutcome outcome) {}
 
     /** A node counts an event. */
-    default void happened(NodeId node, Event event) {}
+    default void onEvent(NodeId node, Event event) {}
 }

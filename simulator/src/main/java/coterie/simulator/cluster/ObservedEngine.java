@@ -3,19 +3,19 @@ package coterie.simulator.cluster;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.CellListener;
-import coterie.storage.CellReader;
-import coterie.storage.CellUpdate;
 import coterie.storage.Change;
+import coterie.storage.ChangeIndexStep;
 import coterie.storage.ChangeListener;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.HintCount;
-import coterie.storage.IndexStep;
+import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
+import coterie.storage.RegisterReadListener;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
@@ -48,144 +48,148 @@ final class ObservedEngine implements StorageEngine {
     private final NodeId node;
     private final SimulatedMailbox mailbox;
     private final StorageEngine engine;
-    private final FaultInjector sabotage;
-    private final EngineFaultInjector engineSabotage;
+    private final FaultInjector faults;
+    private final EngineFaultInjector engineFaults;
     private final SplittableRandom random;
 
     ObservedEngine(
             SimulatedCluster cluster,
             SimulatedMailbox mailbox,
             StorageEngine engine,
-            FaultInjector sabotage,
+            FaultInjector faults,
             SplittableRandom random) {
         this.cluster = cluster;
         this.mailbox = mailbox;
         this.node = mailbox.node();
         this.engine = engine;
-        this.sabotage = sabotage;
+        this.faults = faults;
         this.random = random;
-        this.engineSabotage = new EngineFaultInjector(cluster, node);
-        engineSabotage.opened(engine);
+        this.engineFaults = new EngineFaultInjector(cluster, node);
+        engineFaults.onOpened(engine);
     }
 
     @Override
     public void update(List<CommitStep> steps) {
-        Interceptor test = cluster.interceptor();
-        if (test.owns(steps.getFirst().slot().key())) {
-            engine.update(steps.stream().map(step -> test.step(node, step)).toList());
+        Interceptor interceptor = cluster.interceptor();
+        if (interceptor.isCheckedByTest(steps.getFirst().slot().key())) {
+            engine.update(steps.stream().map(step -> interceptor.alterStep(node, step)).toList());
             return;
         }
-        UpdateOutcome unasked = sabotage.unasked(steps.getFirst().update());
-        if (unasked != null) {
-            mailbox.post(() -> steps.getFirst().listener().completed(unasked));
+        UpdateOutcome fakeOutcome = faults.fakeOutcome(steps.getFirst().update());
+        if (fakeOutcome != null) {
+            mailbox.post(() -> steps.getFirst().listener().onCompleted(fakeOutcome));
             return;
         }
-        List<CommitStep> observed = new ArrayList<>();
-        Observer write = null;
+        List<CommitStep> observedSteps = new ArrayList<>();
+        Observer precedingWrite = null;
         for (CommitStep step : steps) {
-            Observer observer = new Observer(step, write);
-            observed.add(
+            Observer observer = new Observer(step, precedingWrite);
+            observedSteps.add(
                     new CommitStep(
                             step.slot(),
-                            engineSabotage.instead(step.slot(), step.update()),
+                            engineFaults.alterUpdate(step.slot(), step.update()),
                             observer));
-            write = step.update() instanceof CoordinatedWrite ? observer : write;
+            precedingWrite = step.update() instanceof CoordinatedWrite ? observer : precedingWrite;
         }
-        engine.update(observed);
+        engine.update(observedSteps);
     }
 
     /** Receives each step of an update before the node does. */
     private final class Observer implements UpdateListener {
 
         private final Slot slot;
-        private final Update asked;
+        private final Update requestedUpdate;
         private final UpdateListener listener;
-        private final @Nullable Observer write;
-        private @Nullable StoredRecord written;
-        private Siblings collected = Siblings.NONE;
-        private CausalContext shortened = CausalContext.EMPTY;
-        private boolean isInPlaceOfRotten;
+        private final @Nullable Observer precedingWrite;
+        private @Nullable StoredRecord storedRecord;
+        private Siblings purgedTombstones = Siblings.NONE;
+        private CausalContext prunedContext = CausalContext.EMPTY;
+        private boolean replacesCorruptHint;
 
         /**
-         * @param write of the write that stands before it in the same commit
+         * @param precedingWrite of the write that stands before it in the same commit
          */
-        Observer(CommitStep step, @Nullable Observer write) {
+        Observer(CommitStep step, @Nullable Observer precedingWrite) {
             this.slot = step.slot();
-            this.asked = step.update();
+            this.requestedUpdate = step.update();
             this.listener = step.listener();
-            this.write = write;
+            this.precedingWrite = precedingWrite;
         }
 
-        private Update update() {
-            return asked.after(write == null ? null : write.written);
-        }
-
-        @Override
-        public boolean isStillWanted() {
-            return listener.isStillWanted();
+        private Update resolvedUpdate() {
+            return requestedUpdate.resolve(
+                    precedingWrite == null ? null : precedingWrite.storedRecord);
         }
 
         @Override
-        public void merged(Change change) {
+        public boolean isCallerWaiting() {
+            return listener.isCallerWaiting();
+        }
+
+        @Override
+        public void onApplied(Change change) {
             if (change instanceof Change.Store store) {
-                written = store.record();
+                storedRecord = store.record();
             }
-            if (asked instanceof Purge && change instanceof Change.Remove) {
-                collected = cluster.machine(node).durably(slot.key()).siblings();
-            } else if (asked instanceof Purge collect && change instanceof Change.Store) {
-                shortened = collect.idle();
+            if (requestedUpdate instanceof Purge && change instanceof Change.Remove) {
+                purgedTombstones = cluster.machine(node).durableRecord(slot.key()).siblings();
+            } else if (requestedUpdate instanceof Purge purge && change instanceof Change.Store) {
+                prunedContext = purge.prunableEntries();
             }
-            isInPlaceOfRotten = isRotten();
-            observe(slot, asked, change);
-            if (!(asked instanceof StoreWriteAsHint)) {
-                cluster.narrator().merged(node, slot.key(), change);
+            replacesCorruptHint = hasCorruptHint();
+            checkAppliedChange(slot, requestedUpdate, change);
+            if (!(requestedUpdate instanceof StoreWriteAsHint)) {
+                cluster.observer().onMerged(node, slot.key(), change);
             }
-            sabotage.coordinate(() -> listener.merged(sabotage.decided(change)));
+            faults.runAsCoordinator(() -> listener.onApplied(faults.alterChange(change)));
         }
 
         @Override
-        public void completed(UpdateOutcome outcome) {
-            if (!(asked instanceof StoreWriteAsHint)) {
-                cluster.schedule().note("completed at " + node, outcome.toString());
-                cluster.narrator().completed(node, slot.key(), outcome);
+        public void onCompleted(UpdateOutcome outcome) {
+            if (!(requestedUpdate instanceof StoreWriteAsHint)) {
+                cluster.scheduler().trace("completed at " + node, outcome.toString());
+                cluster.observer().onCompleted(node, slot.key(), outcome);
             }
             if (outcome instanceof UpdateOutcome.Durable durable) {
-                observeDurable(slot, update(), durable.change());
-                if (isInPlaceOfRotten && !isRotten() && slot instanceof Slot.Hint hint) {
-                    cluster.keptHints().replaced(node, hint.target(), hint.key(), engine);
+                observeDurable(slot, resolvedUpdate(), durable.change());
+                if (replacesCorruptHint && !hasCorruptHint() && slot instanceof Slot.Hint hint) {
+                    cluster.hintChecker()
+                            .onCorruptHintReplaced(node, hint.target(), hint.key(), engine);
                 }
-                cluster.history(slot.key()).collected(collected);
-                cluster.history(slot.key()).shortened(shortened);
+                cluster.history(slot.key()).recordPurge(purgedTombstones);
+                cluster.history(slot.key()).recordPruning(prunedContext);
             }
-            listener.completed(outcome);
+            listener.onCompleted(outcome);
         }
 
         /** Whether the disk has a hint in this place that cannot be read. */
-        private boolean isRotten() {
+        private boolean hasCorruptHint() {
             return slot instanceof Slot.Hint(NodeId target, Key key)
-                    && cluster.machine(node).disks().isRottenHint(target, key);
+                    && cluster.machine(node).disks().hasCorruptHint(target, key);
         }
     }
 
     private void observeDurable(Slot slot, Update update, Change change) {
         if (change instanceof Change.Store store) {
-            engineSabotage.stored(slot, store.record(), this);
+            engineFaults.onRecordDurable(slot, store.record(), this);
         }
         if (slot instanceof Slot.Hint hint) {
-            cluster.keptHints().changed(node, hint, update, change, engine);
+            cluster.hintChecker().onHintChanged(node, hint, update, change, engine);
         }
     }
 
-    private void observe(Slot slot, Update update, Change change) {
+    private void checkAppliedChange(Slot slot, Update update, Change change) {
         KeyHistory history = cluster.history(slot.key());
         if (change instanceof Change.Store store) {
             if (update instanceof CoordinatedWrite write) {
-                cluster.issued(node, slot.key(), write, store.record());
+                cluster.onDotIssued(node, slot.key(), write, store.record());
             }
-            history.examine(store.record().siblings(), "the record at " + node);
-            if (slot instanceof Slot.Own) {
-                history.requireNothingBack(
-                        store.record().siblings(), history.gone(), "the record at " + node);
+            history.checkSiblings(store.record().siblings(), "the record at " + node);
+            if (slot instanceof Slot.LocalReplica) {
+                history.requireNoResurrection(
+                        store.record().siblings(),
+                        history.obsoleteWrites(),
+                        "the record at " + node);
             }
         }
     }
@@ -195,38 +199,38 @@ final class ObservedEngine implements StorageEngine {
      */
     @Override
     public void read(Key key, Consumer<RecordLookup> listener) {
-        engine.read(key, observed(key, listener));
+        engine.read(key, observingListener(key, listener));
     }
 
     @Override
     public void readWithHints(Key key, Consumer<RecordLookup> listener) {
-        engine.readWithHints(key, observed(key, listener));
+        engine.readWithHints(key, observingListener(key, listener));
     }
 
-    private Consumer<RecordLookup> observed(Key key, Consumer<RecordLookup> listener) {
-        if (cluster.interceptor().owns(key)) {
+    private Consumer<RecordLookup> observingListener(Key key, Consumer<RecordLookup> listener) {
+        if (cluster.interceptor().isCheckedByTest(key)) {
             return listener;
         }
         return found -> {
-            RecordLookup held = engineSabotage.trusted(found);
-            cluster.history(key).examine(held.siblings(), "the replica " + node);
-            cluster.narrator().read(node, key, held);
-            long delay = cluster.scenario().pace().readNanos(random);
+            RecordLookup lookup = engineFaults.alterLookup(found);
+            cluster.history(key).checkSiblings(lookup.siblings(), "the replica " + node);
+            cluster.observer().onRead(node, key, lookup);
+            long delay = cluster.scenario().latency().readNanos(random);
             if (delay < 0) {
-                listener.accept(held);
+                listener.accept(lookup);
             } else {
-                cluster.schedule()
+                cluster.scheduler()
                         .after(
                                 delay,
                                 node + " reads",
-                                () -> mailbox.post(() -> listener.accept(held)));
+                                () -> mailbox.post(() -> listener.accept(lookup)));
             }
         };
     }
 
     @Override
-    public void dropUnwanted(Key key) {
-        engine.dropUnwanted(key);
+    public void dropAbandonedUpdate(Key key) {
+        engine.dropAbandonedUpdate(key);
     }
 
     @Override
@@ -246,27 +250,28 @@ final class ObservedEngine implements StorageEngine {
                         node,
                         engine,
                         scan,
-                        page -> listener.accept(engineSabotage.shown(scan, page)));
+                        page -> listener.accept(engineFaults.alterPage(scan, page)));
     }
 
     @Override
-    public void tree(TreeQuery query, Consumer<@Nullable TreeView> listener) {
-        engine.tree(query, view -> listener.accept(engineSabotage.remembered(query, view)));
+    public void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener) {
+        engine.readTreeNode(
+                query, view -> listener.accept(engineFaults.alterTreeView(query, view)));
     }
 
     @Override
-    public void rehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener) {
+    public void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
         engine.rehash(rehash, listener);
     }
 
     @Override
-    public boolean hasExpiries() {
-        return engine.hasExpiries();
+    public boolean mayHaveExpiringValues() {
+        return engine.mayHaveExpiringValues();
     }
 
     @Override
-    public void index(IndexStep step, CellListener<Boolean> listener) {
-        engine.index(step, listener);
+    public void buildChangeIndex(ChangeIndexStep step, RegisterUpdateListener<Boolean> listener) {
+        engine.buildChangeIndex(step, listener);
     }
 
     @Override
@@ -275,61 +280,66 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public void listen(@Nullable ChangeListener listener) {
-        engine.listen(listener);
+    public void setChangeListener(@Nullable ChangeListener listener) {
+        engine.setChangeListener(listener);
     }
 
     @Override
-    public List<HintCount> hintCounts() {
-        return engine.hintCounts();
+    public List<HintBacklog> hintBacklogs() {
+        return engine.hintBacklogs();
     }
 
     @Override
-    public SortedMap<PendingRepair, Long> owed() {
-        return engine.owed();
+    public SortedMap<PendingRepair, Long> pendingRepairs() {
+        return engine.pendingRepairs();
     }
 
     @Override
-    public void change(PendingRepairChange change, Runnable durable) {
-        if (engineSabotage.forgets(change)) {
-            mailbox.post(durable);
+    public void updatePendingRepairs(PendingRepairChange change, Runnable onDurable) {
+        if (engineFaults.shouldDrop(change)) {
+            mailbox.post(onDurable);
         } else {
-            engine.change(
+            engine.updatePendingRepairs(
                     change,
                     () -> {
-                        if (change instanceof PendingRepairChange.Settle settled
-                                && !engine.owed().containsKey(settled.owed())) {
-                            cluster.keptHints().settled(node, settled.owed());
+                        if (change instanceof PendingRepairChange.MarkRepaired markRepaired
+                                && !engine.pendingRepairs()
+                                        .containsKey(markRepaired.pendingRepair())) {
+                            cluster.hintChecker()
+                                    .onPendingRepairCompleted(node, markRepaired.pendingRepair());
                         }
-                        durable.run();
-                        engineSabotage.changed(change, this);
+                        onDurable.run();
+                        engineFaults.onPendingRepairDurable(change, this);
                     });
         }
     }
 
     @Override
-    public <A> void change(PartitionId partition, CellUpdate<A> update, CellListener<A> listener) {
-        engine.change(partition, update, listener);
+    public <A> void updateRegisters(
+            PartitionId partition,
+            RegisterRowUpdate<A> update,
+            RegisterUpdateListener<A> listener) {
+        engine.updateRegisters(partition, update, listener);
     }
 
     @Override
-    public void readCells(Key key, CellReader listener) {
-        engine.readCells(key, listener);
+    public void readRegister(Key key, RegisterReadListener listener) {
+        engine.readRegister(key, listener);
     }
 
     @Override
-    public long position() {
-        return engine.position();
+    public long lastCommitNumber() {
+        return engine.lastCommitNumber();
     }
 
     @Override
-    public long recoveredPosition() {
-        return engine.recoveredPosition();
+    public long recoveredCommitNumber() {
+        return engine.recoveredCommitNumber();
     }
 
     @Override
-    public boolean startedEmpty() {
-        return engine.startedEmpty();
+    public boolean mayHaveLostData() {
+        return engine.mayHaveLostData();
     }
 
     @Override
@@ -338,7 +348,7 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public void close(Runnable closed) {
-        engine.close(closed);
+    public void close(Runnable onClosed) {
+        engine.close(onClosed);
     }
 }

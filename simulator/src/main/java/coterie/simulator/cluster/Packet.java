@@ -11,6 +11,6 @@ record Packet(String name, byte[] bytes, @Nullable Message unencoded) {
     MessageCodec.Decoded decode() throws MalformedException {
         return unencoded == null
                 ? MessageCodec.decode(bytes, 0, bytes.length)
-                : new MessageCodec.Known(unencoded);
+                : new MessageCodec.KnownMessage(unencoded);
     }
 }

@@ -30,10 +30,10 @@ import java.util.SplittableRandom;
 final class RepairMessageFuzzer {
 
     private static final PartitionId NO_SUCH_PARTITION = new PartitionId(4_000);
-    private static final Epoch ANOTHER_EPOCH = new Epoch(99);
+    private static final Epoch WRONG_EPOCH = new Epoch(99);
 
-    private static final int BITS_OF_A_LEVEL = 4;
-    private static final ExpectedVersion ANYTHING =
+    private static final int BITS_PER_LEVEL = 4;
+    private static final ExpectedVersion ARBITRARY_VERSION =
             new ExpectedVersion(Key.of("b0", new byte[] {1}), VersionDigest.NONE);
 
     private final SplittableRandom random;
@@ -43,18 +43,17 @@ final class RepairMessageFuzzer {
     }
 
     /** What is said in place of the message. */
-    Message insteadOf(Message message) {
+    Message fuzz(Message message) {
         return switch (message) {
-            case RepairRequest.TreeNode node -> ask(node);
-            case RepairRequest.LeafVersions leaves -> ask(leaves);
+            case RepairRequest.TreeNode node -> invalidRequest(node);
+            case RepairRequest.LeafVersions leaves -> invalidRequest(leaves);
             case RepairRequest.RehashLeaves leaves ->
                     new RepairRequest.RehashLeaves(
                             leaves.id(), leaves.epoch(), NO_SUCH_PARTITION, leaves.leaves());
-            case RepairReply.TreeDigests digests -> answer(digests);
-            case RepairReply.Versions versions -> answer(versions);
-            case RepairReply.Records page -> answer(page);
-            case RepairReply.Collected collected ->
-                    new RepairReply.Rehashed(collected.id(), collected.epoch());
+            case RepairReply.TreeDigests digests -> invalidReply(digests);
+            case RepairReply.Versions versions -> invalidReply(versions);
+            case RepairReply.Records page -> invalidReply(page);
+            case RepairReply.Collected reply -> new RepairReply.Rehashed(reply.id(), reply.epoch());
             case PeerRequest<?> _,
                     PeerReply _,
                     Gossip _,
@@ -68,64 +67,66 @@ final class RepairMessageFuzzer {
         };
     }
 
-    private RepairRequest<?> ask(RepairRequest.TreeNode node) {
+    private RepairRequest<?> invalidRequest(RepairRequest.TreeNode node) {
         int kind = random.nextInt(4);
-        int nodesOfLevel = 1 << (BITS_OF_A_LEVEL * node.level());
+        int nodesAtLevel = 1 << (BITS_PER_LEVEL * node.level());
         return new RepairRequest.TreeNode(
                 node.id(),
-                kind == 0 ? ANOTHER_EPOCH : node.epoch(),
+                kind == 0 ? WRONG_EPOCH : node.epoch(),
                 kind == 1 ? NO_SUCH_PARTITION : node.partition(),
-                kind == 2 ? node.minCopies() % StoredRecord.MAX_COPIES + 1 : node.minCopies(),
+                kind == 2
+                        ? node.minReplicaCount() % StoredRecord.MAX_REPLICA_COUNT + 1
+                        : node.minReplicaCount(),
                 node.level(),
-                kind == 3 ? nodesOfLevel : node.index());
+                kind == 3 ? nodesAtLevel : node.index());
     }
 
-    private RepairRequest<?> ask(RepairRequest.LeafVersions leaves) {
-        boolean elsewhen = random.nextBoolean();
+    private RepairRequest<?> invalidRequest(RepairRequest.LeafVersions leaves) {
+        boolean useWrongEpoch = random.nextBoolean();
         return new RepairRequest.LeafVersions(
                 leaves.id(),
-                elsewhen ? ANOTHER_EPOCH : leaves.epoch(),
-                elsewhen ? leaves.partition() : NO_SUCH_PARTITION,
-                leaves.minCopies(),
+                useWrongEpoch ? WRONG_EPOCH : leaves.epoch(),
+                useWrongEpoch ? leaves.partition() : NO_SUCH_PARTITION,
+                leaves.minReplicaCount(),
                 leaves.leaves(),
                 leaves.after(),
-                leaves.max());
+                leaves.pageSize());
     }
 
-    private RepairReply answer(RepairReply.TreeDigests digests) {
+    private RepairReply invalidReply(RepairReply.TreeDigests digests) {
         return switch (random.nextInt(3)) {
             case 0 ->
                     new RepairReply.TreeDigests(
-                            digests.id(), digests.epoch(), true, digests.own(), List.of());
+                            digests.id(), digests.epoch(), true, digests.digest(), List.of());
             case 1 ->
                     new RepairReply.TreeDigests(
                             digests.id(),
                             digests.epoch(),
                             true,
-                            digests.own().plus(new VersionDigest(1, 1)),
+                            digests.digest().plus(new VersionDigest(1, 1)),
                             digests.children());
             default -> new RepairReply.Rehashed(digests.id(), digests.epoch());
         };
     }
 
     /** Records that come twice are out of order. */
-    private static RepairReply answer(RepairReply.Records page) {
-        List<RepairReply.Copy> twice = new ArrayList<>(page.records());
-        twice.addAll(page.records());
-        return new RepairReply.Records(page.id(), page.epoch(), twice, page.resumeAfter());
+    private static RepairReply invalidReply(RepairReply.Records page) {
+        List<RepairReply.RecordCopy> duplicated = new ArrayList<>(page.records());
+        duplicated.addAll(page.records());
+        return new RepairReply.Records(page.id(), page.epoch(), duplicated, page.resumeAfter());
     }
 
-    private RepairReply answer(RepairReply.Versions versions) {
-        List<ExpectedVersion> senseless = new ArrayList<>(versions.versions());
+    private RepairReply invalidReply(RepairReply.Versions versions) {
+        List<ExpectedVersion> invalidVersions = new ArrayList<>(versions.versions());
         switch (random.nextInt(3)) {
-            case 0 -> senseless.addAll(versions.versions());
+            case 0 -> invalidVersions.addAll(versions.versions());
             // Twice, so that it is out of order even where it is in its place.
-            case 1 -> senseless.addAll(List.of(ANYTHING, ANYTHING));
+            case 1 -> invalidVersions.addAll(List.of(ARBITRARY_VERSION, ARBITRARY_VERSION));
             default -> {
                 return new RepairReply.Rehashed(versions.id(), versions.epoch());
             }
         }
         return new RepairReply.Versions(
-                versions.id(), versions.epoch(), senseless, versions.resumeAfter());
+                versions.id(), versions.epoch(), invalidVersions, versions.resumeAfter());
     }
 }

@@ -9,48 +9,48 @@ import java.util.SplittableRandom;
 final class RepairPhaseNemesis {
 
     /** How long they go on. */
-    static final long LASTING_NANOS = 12_000 * Scenario.MILLIS;
+    static final long DURATION_NANOS = 12_000 * Scenario.MILLIS;
 
     private static final long LONGEST_PAUSE_NANOS = 2_000 * Scenario.MILLIS;
-    private static final long LONGEST_CUT_NANOS = 3_000 * Scenario.MILLIS;
+    private static final long LONGEST_PARTITION_NANOS = 3_000 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
-    private final CorruptionInjector damage;
-    private final NetworkPartitions cuts;
+    private final CorruptionInjector corruption;
+    private final NetworkPartitions partitions;
 
     RepairPhaseNemesis(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
-        this.damage = new CorruptionInjector(cluster, random.split());
-        this.cuts = new NetworkPartitions(cluster, random.split());
+        this.corruption = new CorruptionInjector(cluster, random.split());
+        this.partitions = new NetworkPartitions(cluster, random.split());
     }
 
     void start() {
-        strike(cluster.schedule().now() + LASTING_NANOS);
+        injectFailuresUntil(cluster.scheduler().now() + DURATION_NANOS);
     }
 
-    private void strike(long untilNanos) {
-        if (cluster.schedule().now() >= untilNanos) {
+    private void injectFailuresUntil(long endNanos) {
+        if (cluster.scheduler().now() >= endNanos) {
             return;
         }
         if (random.nextBoolean()) {
-            if (damage.strike()) {
-                cluster.befell(CoverageEvent.RECORD_ROTTED_DURING_REPAIR);
+            if (corruption.corruptOne()) {
+                cluster.recordCoverage(CoverageEvent.RECORD_CORRUPTED_DURING_REPAIR);
             }
         } else {
-            cuts.split();
-            cluster.befell(CoverageEvent.CUT_DURING_REPAIR);
-            cluster.schedule()
+            partitions.split();
+            cluster.recordCoverage(CoverageEvent.PARTITION_DURING_REPAIR);
+            cluster.scheduler()
                     .after(
-                            random.nextLong(LONGEST_CUT_NANOS),
+                            random.nextLong(LONGEST_PARTITION_NANOS),
                             "aftershock",
-                            cluster.network()::mend);
+                            cluster.network()::heal);
         }
-        cluster.schedule()
+        cluster.scheduler()
                 .after(
                         random.nextLong(LONGEST_PAUSE_NANOS),
                         "aftershock",
-                        () -> strike(untilNanos));
+                        () -> injectFailuresUntil(endNanos));
     }
 }

@@ -15,28 +15,28 @@ import org.jspecify.annotations.Nullable;
  * @param n as requested, or null for the bucket's default
  * @param count as requested, or null for the bucket's default
  * @param kind which nodes' responses count, as requested, or null for the bucket's default
- * @param settledN the resolved N
+ * @param resolvedN the resolved N
  * @param required the resolved R or W
  */
 record RequestedQuorum(
         @Nullable Integer n,
         @Nullable ReplicaCount count,
         Quorum.@Nullable Kind kind,
-        int settledN,
+        int resolvedN,
         int required) {
 
     /**
      * How many primaries at least an answer rests on: none that one could count on where fallbacks
      * may have answered.
      */
-    int promised() {
+    int guaranteedPrimaries() {
         return isSloppy() ? 0 : required;
     }
 
     /** What R or W comes to where there are no more replicas than these, since members went. */
-    int requiredOf(int replicas) {
-        ReplicaCount asked = count != null ? count : ReplicaCount.Word.QUORUM;
-        return replicas >= settledN ? required : Math.min(asked.of(replicas), replicas);
+    int requiredFor(int replicas) {
+        ReplicaCount requested = count != null ? count : ReplicaCount.Symbolic.QUORUM;
+        return replicas >= resolvedN ? required : Math.min(requested.resolve(replicas), replicas);
     }
 
     /**
@@ -44,11 +44,11 @@ record RequestedQuorum(
      * expire though somebody has seen it; and what a node took that is a member no more and could
      * not know it, or whose joining is undone, goes with it.
      */
-    boolean lasts(QuorumReceipt evidence, Topology topology) {
-        return evidence.replicas().stream()
+    boolean guaranteesDurability(QuorumReceipt receipt, Topology topology) {
+        return receipt.replicas().stream()
                 .allMatch(replica ->
                         replica.isPrimary()
-                                && (!isSloppy() || topology.isSettledMember(replica.node())));
+                                && (!isSloppy() || topology.isActiveInAllRings(replica.node())));
     }
 
     boolean isSloppy() {
@@ -59,15 +59,15 @@ record RequestedQuorum(
      * Mostly majorities of the bucket's N, so that requests have something to promise each other.
      */
     static RequestedQuorum draw(SplittableRandom random, int members) {
-        int most = Math.min(members, StoredRecord.MAX_COPIES);
-        Integer n = random.nextInt(4) > 0 ? null : random.nextInt(1, most + 1);
-        int settledN = n != null ? n : Math.min(BucketProperties.DEFAULT.n(), most);
+        int maxN = Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
+        Integer n = random.nextInt(4) > 0 ? null : random.nextInt(1, maxN + 1);
+        int resolvedN = n != null ? n : Math.min(BucketProperties.DEFAULT.n(), maxN);
         ReplicaCount count =
                 switch (random.nextInt(8)) {
-                    case 0 -> new ReplicaCount.Exactly(random.nextInt(1, settledN + 1));
-                    case 1 -> ReplicaCount.Word.ONE;
-                    case 2 -> ReplicaCount.Word.ALL;
-                    case 3, 4 -> ReplicaCount.Word.QUORUM;
+                    case 0 -> new ReplicaCount.Exactly(random.nextInt(1, resolvedN + 1));
+                    case 1 -> ReplicaCount.Symbolic.ONE;
+                    case 2 -> ReplicaCount.Symbolic.ALL;
+                    case 3, 4 -> ReplicaCount.Symbolic.QUORUM;
                     default -> null;
                 };
         Quorum.Kind kind =
@@ -76,27 +76,27 @@ record RequestedQuorum(
                     case 1 -> Quorum.Kind.SLOPPY;
                     default -> Quorum.Kind.STRICT;
                 };
-        return of(n, count, kind, settledN);
+        return of(n, count, kind, resolvedN);
     }
 
     /** The same, with nothing left to the bucket. */
-    RequestedQuorum spelledOut() {
+    RequestedQuorum withExplicitDefaults() {
         return new RequestedQuorum(
-                settledN,
-                count != null ? count : ReplicaCount.Word.QUORUM,
+                resolvedN,
+                count != null ? count : ReplicaCount.Symbolic.QUORUM,
                 kind != null ? kind : BucketProperties.DEFAULT.kind(),
-                settledN,
+                resolvedN,
                 required);
     }
 
     /** All replicas that there can be. */
-    static RequestedQuorum everybody(int members) {
-        int most = Math.min(members, StoredRecord.MAX_COPIES);
-        return of(most, ReplicaCount.Word.ALL, Quorum.Kind.STRICT, most);
+    static RequestedQuorum allReplicas(int members) {
+        int maxN = Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
+        return of(maxN, ReplicaCount.Symbolic.ALL, Quorum.Kind.STRICT, maxN);
     }
 
     /** So many of the first n replicas, and no fallback. */
-    static RequestedQuorum strict(int n, ReplicaCount.Word count) {
+    static RequestedQuorum strict(int n, ReplicaCount.Symbolic count) {
         return of(n, count, Quorum.Kind.STRICT, n);
     }
 
@@ -104,13 +104,13 @@ record RequestedQuorum(
             @Nullable Integer n,
             @Nullable ReplicaCount count,
             Quorum.@Nullable Kind kind,
-            int settledN) {
-        ReplicaCount asked = count != null ? count : ReplicaCount.Word.QUORUM;
-        return new RequestedQuorum(n, count, kind, settledN, asked.of(settledN));
+            int resolvedN) {
+        ReplicaCount requested = count != null ? count : ReplicaCount.Symbolic.QUORUM;
+        return new RequestedQuorum(n, count, kind, resolvedN, requested.resolve(resolvedN));
     }
 
     @Override
     public String toString() {
-        return required + " of " + settledN;
+        return required + " of " + resolvedN;
     }
 }

@@ -27,59 +27,60 @@ import org.jspecify.annotations.Nullable;
 final class ResponseChecker {
 
     private final SimulatedCluster cluster;
-    private final Violations findings;
+    private final Violations violations;
 
     ResponseChecker(SimulatedCluster cluster) {
         this.cluster = cluster;
-        this.findings = cluster.findings();
+        this.violations = cluster.violations();
     }
 
     /** A read that begins now. */
-    Reading reading(
+    PendingRead beginRead(
             SimulatedProcess process,
             Key key,
-            RequestedQuorum ask,
-            @Nullable CausalContext atLeast,
+            RequestedQuorum quorum,
+            @Nullable CausalContext minContext,
             long timeoutNanos,
             String client) {
-        String what =
+        String description =
                 client
                         + " reads "
                         + key
                         + " from "
-                        + ask
-                        + (atLeast == null ? "" : ", at least " + atLeast);
-        return new Reading(
-                new ClientRequest(cluster, process, what, timeoutNanos),
+                        + quorum
+                        + (minContext == null ? "" : ", at least " + minContext);
+        return new PendingRead(
+                new ClientRequest(cluster, process, description, timeoutNanos),
                 key,
-                ask,
-                atLeast,
-                cluster.promises(key).due(ask.settledN(), ask.promised()),
-                cluster.history(key).gone());
+                quorum,
+                minContext,
+                cluster.guarantees(key)
+                        .requiredWrites(quorum.resolvedN(), quorum.guaranteedPrimaries()),
+                cluster.history(key).obsoleteWrites());
     }
 
     /** A read in flight. */
-    final class Reading {
+    final class PendingRead {
         private final ClientRequest request;
         private final Key key;
-        private final RequestedQuorum ask;
-        private final @Nullable CausalContext atLeast;
-        private final KeyGuarantees.Due due;
-        private final BitSet gone;
+        private final RequestedQuorum quorum;
+        private final @Nullable CausalContext minContext;
+        private final KeyGuarantees.RequiredWrites requiredWrites;
+        private final BitSet obsoleteWrites;
 
-        Reading(
+        PendingRead(
                 ClientRequest request,
                 Key key,
-                RequestedQuorum ask,
-                @Nullable CausalContext atLeast,
-                KeyGuarantees.Due due,
-                BitSet gone) {
+                RequestedQuorum quorum,
+                @Nullable CausalContext minContext,
+                KeyGuarantees.RequiredWrites requiredWrites,
+                BitSet obsoleteWrites) {
             this.request = request;
             this.key = key;
-            this.ask = ask;
-            this.atLeast = atLeast;
-            this.due = due;
-            this.gone = gone;
+            this.quorum = quorum;
+            this.minContext = minContext;
+            this.requiredWrites = requiredWrites;
+            this.obsoleteWrites = obsoleteWrites;
         }
 
         /**
@@ -92,25 +93,26 @@ final class ResponseChecker {
             KeyHistory history = cluster.history(key);
             String reader = "'" + request + "'";
             CausalContext context = read.siblings().context();
-            BitSet known = history.examine(read.siblings(), reader);
-            history.requireNothingBack(read.siblings(), gone, reader);
-            if (!wasPutBack(read.evidence(), request)) {
-                cluster.promises(key).check(due, known, reader);
+            BitSet knownWrites = history.checkSiblings(read.siblings(), reader);
+            history.requireNoResurrection(read.siblings(), obsoleteWrites, reader);
+            if (!anyReplicaRestored(read.receipt(), request)) {
+                cluster.guarantees(key).check(requiredWrites, knownWrites, reader);
             }
-            boolean lasts = ask.lasts(read.evidence(), cluster.topology());
-            if (lasts && !wasWiped(read.evidence(), request)) {
-                cluster.promises(key).shown(ask.settledN(), ask.promised(), known);
+            boolean isDurable = quorum.guaranteesDurability(read.receipt(), cluster.topology());
+            if (isDurable && !anyReplicaLostData(read.receipt(), request)) {
+                cluster.guarantees(key)
+                        .recordRead(quorum.resolvedN(), quorum.guaranteedPrimaries(), knownWrites);
             }
-            history.given(context, known, reader);
-            if (atLeast != null) {
-                BitSet missing = history.stillDue(history.extension(atLeast));
-                missing.andNot(history.extension(context));
-                findings.require(
+            history.recordClientContext(context, knownWrites, reader);
+            if (minContext != null) {
+                BitSet missing = history.withoutPurged(history.writesCoveredBy(minContext));
+                missing.andNot(history.writesCoveredBy(context));
+                violations.require(
                         missing.isEmpty(),
                         Rule.CONTEXT_IS_HONOURED,
                         reader + " shows less than it was to show: " + context);
             }
-            checkEvidence(key, ask, read.evidence(), request, true);
+            checkReceipt(key, quorum, read.receipt(), request, true);
             return context;
         }
 
@@ -120,46 +122,50 @@ final class ResponseChecker {
     }
 
     /** A write that begins now. */
-    Writing writing(
+    PendingWrite beginWrite(
             SimulatedProcess process,
             Key key,
-            RequestedQuorum ask,
-            @Nullable CausalContext seen,
+            RequestedQuorum quorum,
+            @Nullable CausalContext requestContext,
             Value value,
             long timeoutNanos,
             String client) {
-        String what =
+        String description =
                 client
                         + " writes "
-                        + NamedValues.name(value)
+                        + NamedValues.nameOf(value)
                         + " to "
-                        + ask
+                        + quorum
                         + " of "
                         + key
                         + " after "
-                        + seen;
-        return new Writing(
-                new ClientRequest(cluster, process, what, timeoutNanos), key, ask, seen, value);
+                        + requestContext;
+        return new PendingWrite(
+                new ClientRequest(cluster, process, description, timeoutNanos),
+                key,
+                quorum,
+                requestContext,
+                value);
     }
 
     /** A write in flight. */
-    final class Writing {
+    final class PendingWrite {
         private final ClientRequest request;
         private final Key key;
-        private final RequestedQuorum ask;
-        private final @Nullable CausalContext seen;
+        private final RequestedQuorum quorum;
+        private final @Nullable CausalContext requestContext;
         private final Value value;
 
-        Writing(
+        PendingWrite(
                 ClientRequest request,
                 Key key,
-                RequestedQuorum ask,
-                @Nullable CausalContext seen,
+                RequestedQuorum quorum,
+                @Nullable CausalContext requestContext,
                 Value value) {
             this.request = request;
             this.key = key;
-            this.ask = ask;
-            this.seen = seen;
+            this.quorum = quorum;
+            this.requestContext = requestContext;
             this.value = value;
         }
 
@@ -169,18 +175,18 @@ final class ResponseChecker {
         @Nullable CausalContext check(WriteOutcome outcome) {
             switch (outcome) {
                 case WriteOutcome.Written written -> {
-                    return acknowledged(written.context(), written.evidence());
+                    return checkAcknowledged(written.context(), written.receipt());
                 }
-                case WriteOutcome.Refused rejected -> {
-                    findings.require(
-                            !(rejected.reason() instanceof Change.UnknownDots),
+                case WriteOutcome.Rejected rejected -> {
+                    violations.require(
+                            !(rejected.reason() instanceof Change.UnissuedDot),
                             Rule.DOTS_ARE_UNIQUE,
                             "'" + request + "' was refused: " + rejected.reason());
-                    nothingDone(outcome);
+                    recordNotApplied(outcome);
                 }
                 case Failure.QuorumNotMet notMet -> {
                     if (notMet.outcome() == Failure.Outcome.NOTHING_DONE) {
-                        nothingDone(outcome);
+                        recordNotApplied(outcome);
                     }
                 }
                 case Failure.InvalidQuorum _,
@@ -190,68 +196,71 @@ final class ResponseChecker {
                         Failure.NoLease _,
                         Failure.UnknownMember _,
                         Failure.Contended _ ->
-                        nothingDone(outcome);
+                        recordNotApplied(outcome);
             }
             return null;
         }
 
-        private void nothingDone(WriteOutcome outcome) {
+        private void recordNotApplied(WriteOutcome outcome) {
             if (!(value instanceof Tombstone)) {
-                cluster.history(key).undone(NamedValues.name(value), outcome.toString());
+                cluster.history(key).recordRejected(NamedValues.nameOf(value), outcome.toString());
             }
         }
 
-        private CausalContext acknowledged(CausalContext context, QuorumReceipt evidence) {
+        private CausalContext checkAcknowledged(CausalContext context, QuorumReceipt receipt) {
             KeyHistory history = cluster.history(key);
             String writer = "'" + request + "'";
-            List<Write> own = own(history, evidence);
-            findings.require(
-                    !own.isEmpty(),
+            List<Write> candidates = candidateWrites(history, receipt);
+            violations.require(
+                    !candidates.isEmpty(),
                     Rule.NO_WRITE_LOST,
                     writer + " was acknowledged and never made");
-            BitSet known = history.legitimate(seen);
-            own.forEach(write -> KeyHistory.add(known, write));
-            history.given(context, known, writer);
-            if (own.size() == 1) {
-                Write write = own.getFirst();
-                findings.require(
+            BitSet knownWrites = history.writesKnownToClient(requestContext);
+            candidates.forEach(write -> KeyHistory.addWithCausalPast(knownWrites, write));
+            history.recordClientContext(context, knownWrites, writer);
+            if (candidates.size() == 1) {
+                Write write = candidates.getFirst();
+                violations.require(
                         context.covers(write.dot()),
                         Rule.CONTEXT_IS_HONOURED,
                         writer + " got a context without it: " + context);
-                if (!wasWiped(evidence, request)) {
-                    cluster.promises(key).acknowledged(write, ask.settledN(), ask.promised());
-                    evidence.replicas().forEach(replica -> checkDurable(write, replica));
+                if (!anyReplicaLostData(receipt, request)) {
+                    cluster.guarantees(key)
+                            .recordAcknowledgedWrite(
+                                    write, quorum.resolvedN(), quorum.guaranteedPrimaries());
+                    receipt.replicas().forEach(replica -> checkDurable(write, replica));
                 }
             }
-            if (seen != null) {
-                BitSet missing = history.stillDue(history.extension(seen));
-                missing.andNot(history.extension(context));
-                findings.require(
+            if (requestContext != null) {
+                BitSet missing = history.withoutPurged(history.writesCoveredBy(requestContext));
+                missing.andNot(history.writesCoveredBy(context));
+                violations.require(
                         missing.isEmpty(),
                         Rule.CONTEXT_IS_HONOURED,
                         writer + " got a context that covers less: " + context);
             }
-            checkEvidence(key, ask, evidence, request, false);
+            checkReceipt(key, quorum, receipt, request, false);
             return context;
         }
 
         /**
          * This write; deletions are not told apart, so there may be more than one that it might be.
          */
-        private List<Write> own(KeyHistory history, QuorumReceipt evidence) {
+        private List<Write> candidateWrites(KeyHistory history, QuorumReceipt receipt) {
             if (value instanceof Tombstone) {
-                return history.deletions(evidence.coordinator(), seen, request.sinceNanos());
+                return history.deletions(
+                        receipt.coordinator(), requestContext, request.startNanos());
             }
-            Write write = history.named(NamedValues.name(value));
+            Write write = history.findByName(NamedValues.nameOf(value));
             return write == null ? List.of() : List.of(write);
         }
 
         private void checkDurable(Write write, Target replica) {
-            findings.require(
-                    hasDurably(write, replica)
+            violations.require(
+                    isOnDisk(write, replica)
                             || cluster.isHandedOver(
-                                    key, replica.node(), write.dot(), ask.settledN())
-                            || cluster.history(key).isForgotten(write),
+                                    key, replica.node(), write.dot(), quorum.resolvedN())
+                            || cluster.history(key).isPurged(write),
                     Rule.ACKNOWLEDGED_IS_DURABLE,
                     replica
                             + " acknowledged "
@@ -265,19 +274,22 @@ final class ResponseChecker {
          * What a fallback had kept it may have brought to its primary, or to another one of those
          * by the largest N that any write of the key asked for; which may have lost its disk since.
          */
-        private boolean hasDurably(Write write, Target replica) {
+        private boolean isOnDisk(Write write, Target replica) {
             Disks disks = cluster.machine(replica.node()).disks();
-            NodeId primary = replica.standsInFor();
-            int copies = ask.settledN();
+            NodeId primary = replica.fallbackFor();
+            int replicaCount = quorum.resolvedN();
             return primary == null
-                    ? disks.owns(key, write.dot(), copies)
-                    : disks.keeps(primary, key, write.dot(), copies)
-                            || cluster.primaries(key, StoredRecord.MAX_COPIES).stream()
+                    ? disks.hasWriteInRecord(key, write.dot(), replicaCount)
+                    : disks.hasWriteInHint(primary, key, write.dot(), replicaCount)
+                            || cluster.primaries(key, StoredRecord.MAX_REPLICA_COUNT).stream()
                                     .map(cluster::machine)
                                     .anyMatch(other ->
-                                            other.hasLostSince(request.sinceNanos())
+                                            other.hasLostDataSince(request.startNanos())
                                                     || other.disks()
-                                                            .owns(key, write.dot(), copies));
+                                                            .hasWriteInRecord(
+                                                                    key,
+                                                                    write.dot(),
+                                                                    replicaCount));
         }
 
         ClientRequest request() {
@@ -286,110 +298,125 @@ final class ResponseChecker {
     }
 
     /** Whether one of those on whom an answer rests has lost its disk since it was asked. */
-    private boolean wasWiped(QuorumReceipt evidence, ClientRequest request) {
-        return evidence.replicas().stream()
+    private boolean anyReplicaLostData(QuorumReceipt receipt, ClientRequest request) {
+        return receipt.replicas().stream()
                 .anyMatch(replica ->
-                        cluster.machine(replica.node()).hasLostSince(request.sinceNanos()));
+                        cluster.machine(replica.node()).hasLostDataSince(request.startNanos()));
     }
 
     /** Whether one of them has forgotten what it held since it was asked, and does not know it. */
-    private boolean wasPutBack(QuorumReceipt evidence, ClientRequest request) {
-        return evidence.replicas().stream()
+    private boolean anyReplicaRestored(QuorumReceipt receipt, ClientRequest request) {
+        return receipt.replicas().stream()
                 .anyMatch(replica ->
-                        cluster.machine(replica.node()).putBackAtNanos() >= request.sinceNanos());
+                        cluster.machine(replica.node()).restoredAtNanos() >= request.startNanos());
     }
 
     /**
      * By the rings of the epoch at which it was given; a write needs its W in each of two. Reads
      * that begin later must meet it, and a read the writes from before it began.
      */
-    private void checkEvidence(
+    private void checkReceipt(
             Key key,
-            RequestedQuorum ask,
-            QuorumReceipt evidence,
+            RequestedQuorum quorum,
+            QuorumReceipt receipt,
             ClientRequest request,
             boolean isRead) {
-        String what = "'" + request + "'";
-        Topology readSince = isRead ? request.rings() : null;
-        Topology topology = cluster.chronicle().topology(evidence.epoch());
+        String description = "'" + request + "'";
+        Topology readStartTopology = isRead ? request.topologyAtStart() : null;
+        Topology topology = cluster.metadataChecker().topology(receipt.epoch());
         if (topology == null) {
-            findings.broken(Rule.EVIDENCE_COUNTS, what + " rests on no epoch: " + evidence);
+            violations.report(Rule.EVIDENCE_COUNTS, description + " rests on no epoch: " + receipt);
             return;
         }
         PartitionId partition = cluster.partitioner().of(key);
-        int n = ask.settledN();
-        List<PreferenceList> all = topology.writeLists(partition, n);
-        List<PreferenceList> lists =
-                readSince == null
-                        ? all
-                        : List.of(topology.reads().preferenceList(partition, ask.settledN()));
-        List<NodeId> places = evidence.replicas().stream().map(Target::place).toList();
-        boolean counts =
-                evidence.required() == ask.requiredOf(lists.getFirst().primaries().size())
-                        && new TreeSet<>(places).size() == places.size()
-                        && lists.stream().allMatch(list -> hasQuorum(list, ask, evidence))
-                        && evidence.replicas().stream()
-                                .allMatch(target -> mayCount(target, ask, lists));
-        findings.require(
-                counts, Rule.EVIDENCE_COUNTS, what + " rests on " + evidence + " of " + lists);
-        if (!ask.isSloppy()) {
-            Topology newest = cluster.chronicle().newestWhenAnswered(evidence, request.node());
-            boolean meets =
-                    readSince == null
-                            ? MetadataLogChecker.meets(newest, topology, partition, n)
-                            : topology.epoch().compareTo(readSince.epoch()) >= 0
-                                    || MetadataLogChecker.meets(topology, readSince, partition, n);
-            findings.require(
-                    meets, Rule.EPOCHS_MEET, what + " was answered by epoch " + topology.epoch());
+        int n = quorum.resolvedN();
+        List<PreferenceList> writeLists = topology.writePreferenceLists(partition, n);
+        List<PreferenceList> preferenceLists =
+                readStartTopology == null
+                        ? writeLists
+                        : List.of(
+                                topology.readRing().preferenceList(partition, quorum.resolvedN()));
+        List<NodeId> representedPrimaries =
+                receipt.replicas().stream().map(Target::intendedPrimary).toList();
+        boolean isValid =
+                receipt.required()
+                                == quorum.requiredFor(preferenceLists.getFirst().primaries().size())
+                        && new TreeSet<>(representedPrimaries).size() == representedPrimaries.size()
+                        && preferenceLists.stream()
+                                .allMatch(list -> hasQuorum(list, quorum, receipt))
+                        && receipt.replicas().stream()
+                                .allMatch(target ->
+                                        countsTowardsQuorum(target, quorum, preferenceLists));
+        violations.require(
+                isValid,
+                Rule.EVIDENCE_COUNTS,
+                description + " rests on " + receipt + " of " + preferenceLists);
+        if (!quorum.isSloppy()) {
+            Topology latestTopology =
+                    cluster.metadataChecker().topologyAtResponse(receipt, request.node());
+            boolean intersects =
+                    readStartTopology == null
+                            ? MetadataLogChecker.quorumsIntersect(
+                                    latestTopology, topology, partition, n)
+                            : topology.epoch().compareTo(readStartTopology.epoch()) >= 0
+                                    || MetadataLogChecker.quorumsIntersect(
+                                            topology, readStartTopology, partition, n);
+            violations.require(
+                    intersects,
+                    Rule.EPOCHS_MEET,
+                    description + " was answered by epoch " + topology.epoch());
         }
     }
 
     /** Enough of a list's places, each taken by a node of its own. */
     private static boolean hasQuorum(
-            PreferenceList list, RequestedQuorum ask, QuorumReceipt evidence) {
+            PreferenceList list, RequestedQuorum quorum, QuorumReceipt receipt) {
         List<NodeId> counted =
-                evidence.replicas().stream()
-                        .filter(target -> list.isPrimary(target.place()))
+                receipt.replicas().stream()
+                        .filter(target -> list.isPrimary(target.intendedPrimary()))
                         .map(Target::node)
                         .toList();
-        return counted.size() >= ask.requiredOf(list.primaries().size())
+        return counted.size() >= quorum.requiredFor(list.primaries().size())
                 && new TreeSet<>(counted).size() == counted.size();
     }
 
     /** A fallback takes a place of a list in which it has none itself. */
-    private static boolean mayCount(
-            Target target, RequestedQuorum ask, List<PreferenceList> lists) {
-        return lists.stream()
-                .filter(list -> list.isPrimary(target.place()))
+    private static boolean countsTowardsQuorum(
+            Target target, RequestedQuorum quorum, List<PreferenceList> preferenceLists) {
+        return preferenceLists.stream()
+                .filter(list -> list.isPrimary(target.intendedPrimary()))
                 .anyMatch(list ->
-                        target.isPrimary() || (ask.isSloppy() && !list.isPrimary(target.node())));
+                        target.isPrimary()
+                                || (quorum.isSloppy() && !list.isPrimary(target.node())));
     }
 
-    void checkHeld(Key key, NodeId member, ReadOutcome outcome) {
+    void checkReplicaRead(Key key, NodeId member, ReadOutcome outcome) {
         if (outcome instanceof ReadOutcome.Read read) {
-            cluster.history(key).examine(read.siblings(), "what " + member + " holds");
+            cluster.history(key).checkSiblings(read.siblings(), "what " + member + " holds");
         }
     }
 
     /**
      * Checks that a listing shows no key but what somebody wrote, in order and within its bounds.
      */
-    void checkListed(ListRequest request, ListOutcome outcome) {
+    void checkListing(ListRequest request, ListOutcome outcome) {
         if (outcome instanceof ListOutcome.Listed listed) {
-            byte[] before = request.after();
+            byte[] previousKey = request.after();
             for (byte[] bytes : listed.keys()) {
                 Key key = Key.of(request.bucket(), bytes);
-                boolean inside = startsWith(bytes, request.prefix());
-                boolean rises = before == null || Arrays.compareUnsigned(before, bytes) < 0;
-                boolean known =
-                        cluster.scenario().keys().contains(key) && cluster.history(key).size() > 0;
-                findings.require(
-                        rises && known && inside,
+                boolean hasPrefix = startsWith(bytes, request.prefix());
+                boolean isAscending =
+                        previousKey == null || Arrays.compareUnsigned(previousKey, bytes) < 0;
+                boolean wasWritten =
+                        cluster.scenario().keys().contains(key)
+                                && cluster.history(key).writeCount() > 0;
+                violations.require(
+                        isAscending && wasWritten && hasPrefix,
                         Rule.LISTING_IS_TRUE,
                         request.bucket() + " lists " + key);
-                before = bytes;
+                previousKey = bytes;
             }
-            findings.require(
+            violations.require(
                     listed.keys().size() <= request.limit(),
                     Rule.LISTING_IS_TRUE,
                     listed.keys().size() + " keys are more than " + request.limit());

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 final class RingChangeGenerator {
 
     private static final int ZONES = 3;
-    private static final int HEAVIEST = 3;
+    private static final int MAX_WEIGHT = 3;
     private static final long LONGEST_ABSENCE_NANOS = 5_000 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
     private final DiskWipes wipes;
-    private int newcomers;
+    private int newMachineCount;
 
     RingChangeGenerator(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
@@ -41,52 +41,59 @@ final class RingChangeGenerator {
     }
 
     /** The next wish, or null where chance came up with one that cannot be. */
-    @Nullable PlannedChange draw(Membership now) {
-        List<Member> members = List.copyOf(now.ring().members());
-        Member any = members.get(random.nextInt(members.size()));
-        boolean isFull = members.size() >= cluster.scenario().turnover().maxMembers();
+    @Nullable PlannedChange draw(Membership membership) {
+        List<Member> members = List.copyOf(membership.ring().members());
+        Member member = members.get(random.nextInt(members.size()));
+        boolean hasMaxMembers = members.size() >= cluster.scenario().churn().maxMembers();
         return switch (random.nextInt(13)) {
             case 10, 11, 12 ->
-                    several(now, any.id(), members.get(random.nextInt(members.size())).id());
-            case 0, 1, 2 -> isFull ? leave(now, any) : join();
-            case 3, 4 -> leave(now, any);
-            case 5 -> dead(now, new RingChange.Remove(any.id(), false));
-            case 6, 7 -> replace(now, any, false);
-            case 8 -> replace(now, any, true);
-            default -> alive(now, new RingChange.Reshape(shaped(any.id())), null);
+                    planTwoMemberChange(
+                            membership,
+                            member.id(),
+                            members.get(random.nextInt(members.size())).id());
+            case 0, 1, 2 -> hasMaxMembers ? planLeave(membership, member) : planJoin();
+            case 3, 4 -> planLeave(membership, member);
+            case 5 -> planDeadRemoval(membership, new RingChange.Remove(member.id(), false));
+            case 6, 7 -> planReplacement(membership, member, false);
+            case 8 -> planReplacement(membership, member, true);
+            default ->
+                    planIfAccepted(
+                            membership, new RingChange.Reshape(randomMember(member.id())), null);
         };
     }
 
     /** Whether it names a newcomer who was let in, and is gone since the change was undone. */
-    boolean isVain(PlannedChange wanted, Membership now) {
-        return now.former().contains(wanted.change().subject()) && wanted.newcomer() != null;
+    boolean addsFormerMember(PlannedChange planned, Membership membership) {
+        return membership.formerMembers().contains(planned.change().subject())
+                && planned.newMachine() != null;
     }
 
     /** The same, with another newcomer. */
-    PlannedChange again(PlannedChange wanted) {
-        if (wanted.change().departing().isEmpty()) {
-            return wanted;
+    PlannedChange withFreshMachine(PlannedChange planned) {
+        if (planned.change().departingMembers().isEmpty()) {
+            return planned;
         }
-        NodeId departing = wanted.change().departing().getFirst();
-        Machine newcomer = newcomer();
+        NodeId departing = planned.change().departingMembers().getFirst();
+        Machine newMachine = addMachine();
         return new PlannedChange(
-                new RingChange.Replace(departing, shaped(newcomer.id()), wanted.isDead()),
-                newcomer,
-                wanted.isDead());
+                new RingChange.Replace(
+                        departing, randomMember(newMachine.id()), planned.removesDeadMachine()),
+                newMachine,
+                planned.removesDeadMachine());
     }
 
     /** A wish beside the one in progress, which cannot be granted. */
-    @Nullable RingChange another(Membership now) {
-        List<Member> members = List.copyOf(now.ring().members());
+    @Nullable RingChange drawConcurrentChange(Membership membership) {
+        List<Member> members = List.copyOf(membership.ring().members());
         return members.isEmpty()
                 ? null
                 : new RingChange.Leave(members.get(random.nextInt(members.size())).id(), false);
     }
 
     /** Other properties of some bucket, of no more replicas than members must stay. */
-    Command settings() {
+    Command drawBucketChange() {
         List<Key> keys = cluster.scenario().keys();
-        List<ReplicaCount> counts = List.of(ReplicaCount.Word.values());
+        List<ReplicaCount> counts = List.of(ReplicaCount.Symbolic.values());
         List<Quorum.Kind> kinds = List.of(Quorum.Kind.STRICT, Quorum.Kind.SLOPPY);
         return new Command.SetBucket(
                 keys.get(random.nextInt(keys.size())).bucket(),
@@ -98,83 +105,101 @@ final class RingChangeGenerator {
                         BucketProperties.Conflict.SIBLINGS));
     }
 
-    private Member shaped(NodeId id) {
-        return new Member(id, "zone-" + random.nextInt(ZONES), random.nextInt(1, HEAVIEST + 1));
+    private Member randomMember(NodeId id) {
+        return new Member(id, "zone-" + random.nextInt(ZONES), random.nextInt(1, MAX_WEIGHT + 1));
     }
 
-    private PlannedChange join() {
-        Machine newcomer = newcomer();
-        Member member = shaped(newcomer.id());
+    private PlannedChange planJoin() {
+        Machine newMachine = addMachine();
+        Member member = randomMember(newMachine.id());
         boolean asStandby = random.nextInt(4) == 0;
         return new PlannedChange(
                 new RingChange.Join(asStandby ? new Member(member.id(), member.zone(), 0) : member),
-                newcomer,
+                newMachine,
                 false);
     }
 
-    private @Nullable PlannedChange leave(Membership now, Member member) {
-        return alive(now, new RingChange.Leave(member.id(), false), null);
+    private @Nullable PlannedChange planLeave(Membership membership, Member member) {
+        return planIfAccepted(membership, new RingChange.Leave(member.id(), false), null);
     }
 
     /** By a standby, where there is one, or by one that joins for it. */
-    private @Nullable PlannedChange replace(Membership now, Member member, boolean isDead) {
+    private @Nullable PlannedChange planReplacement(
+            Membership membership, Member member, boolean isDead) {
         List<Member> standbys =
-                now.ring().members().stream()
-                        .filter(other -> !other.claims() && !other.equals(member))
+                membership.ring().members().stream()
+                        .filter(other -> !other.canOwnPartitions() && !other.equals(member))
                         .toList();
-        Machine newcomer = standbys.isEmpty() ? newcomer() : null;
-        Member by = newcomer == null ? standbys.getFirst() : shaped(newcomer.id());
-        RingChange change = new RingChange.Replace(member.id(), by, isDead);
-        PlannedChange wanted = isDead ? dead(now, change) : alive(now, change, newcomer);
-        return wanted == null ? null : new PlannedChange(change, newcomer, isDead);
+        Machine newMachine = standbys.isEmpty() ? addMachine() : null;
+        Member replacement =
+                newMachine == null ? standbys.getFirst() : randomMember(newMachine.id());
+        RingChange change = new RingChange.Replace(member.id(), replacement, isDead);
+        PlannedChange planned =
+                isDead
+                        ? planDeadRemoval(membership, change)
+                        : planIfAccepted(membership, change, newMachine);
+        return planned == null ? null : new PlannedChange(change, newMachine, isDead);
     }
 
-    private @Nullable PlannedChange alive(
-            Membership now, RingChange change, @Nullable Machine newcomer) {
-        return isGranted(now, change) ? new PlannedChange(change, newcomer, false) : null;
+    private @Nullable PlannedChange planIfAccepted(
+            Membership membership, RingChange change, @Nullable Machine newMachine) {
+        return wouldBeAccepted(membership, change)
+                ? new PlannedChange(change, newMachine, false)
+                : null;
     }
 
     /** Kills whom it removes, permanently. */
-    private @Nullable PlannedChange dead(Membership now, RingChange change) {
-        List<Machine> victims = change.departing().stream().map(cluster::machine).toList();
-        if (!cluster.chronicle().isFounded()
-                || !isGranted(now, change)
-                || !cluster.hasMajorityBut(victims)
+    private @Nullable PlannedChange planDeadRemoval(Membership membership, RingChange change) {
+        List<Machine> victims = change.departingMembers().stream().map(cluster::machine).toList();
+        if (!cluster.metadataChecker().isBootstrapped()
+                || !wouldBeAccepted(membership, change)
+                || !cluster.hasMajorityWithout(victims)
                 || !victims.stream()
-                        .allMatch(victim -> wipes.isCovered(victim, allDisks(victim), victims))) {
+                        .allMatch(victim ->
+                                wipes.isLossTolerable(victim, allDisks(victim), victims))) {
             return null;
         }
-        victims.forEach(Machine::giveUp);
+        victims.forEach(Machine::declareDead);
         return new PlannedChange(change, null, true);
     }
 
     /** Two members leave, are removed or are reshaped together. */
-    private @Nullable PlannedChange several(Membership now, NodeId one, NodeId other) {
-        if (one.equals(other)) {
+    private @Nullable PlannedChange planTwoMemberChange(
+            Membership membership, NodeId first, NodeId second) {
+        if (first.equals(second)) {
             return null;
         }
-        Function<Function<NodeId, RingChange>, RingChange> both =
-                part -> RingChange.of(List.of(part.apply(one), part.apply(other)));
+        Function<Function<NodeId, RingChange>, RingChange> forBoth =
+                changeFor ->
+                        RingChange.of(List.of(changeFor.apply(first), changeFor.apply(second)));
         // Two dead replicas of a strong key need an operator who accepts the loss.
         return switch (random.nextInt(cluster.hasStrongKeys() ? 2 : 4)) {
-            case 0 -> alive(now, both.apply(id -> new RingChange.Leave(id, false)), null);
-            case 1 -> alive(now, both.apply(id -> new RingChange.Reshape(shaped(id))), null);
-            default -> dead(now, both.apply(id -> new RingChange.Remove(id, false)));
+            case 0 ->
+                    planIfAccepted(
+                            membership, forBoth.apply(id -> new RingChange.Leave(id, false)), null);
+            case 1 ->
+                    planIfAccepted(
+                            membership,
+                            forBoth.apply(id -> new RingChange.Reshape(randomMember(id))),
+                            null);
+            default ->
+                    planDeadRemoval(
+                            membership, forBoth.apply(id -> new RingChange.Remove(id, false)));
         };
     }
 
     private static List<Integer> allDisks(Machine machine) {
-        return IntStream.range(0, machine.shards()).boxed().toList();
+        return IntStream.range(0, machine.shardCount()).boxed().toList();
     }
 
-    private static boolean isGranted(Membership now, RingChange change) {
-        return now.propose(change, BucketProperties.DEFAULT.n())
+    private static boolean wouldBeAccepted(Membership membership, RingChange change) {
+        return membership.propose(change, BucketProperties.DEFAULT.n())
                 instanceof RingChangeResult.Accepted;
     }
 
     /** Another machine, which waits to be let in. */
-    private Machine newcomer() {
-        NodeId id = new NodeId("m" + ++newcomers);
+    private Machine addMachine() {
+        NodeId id = new NodeId("m" + ++newMachineCount);
         List<Integer> choices = new ArrayList<>(List.of(1, 2, 4));
         int shards = choices.get(random.nextInt(choices.size()));
         Machine machine = cluster.addMachine(id, shards, random.split());
@@ -183,14 +208,14 @@ final class RingChangeGenerator {
     }
 
     /** A change has ended; whom it gave up may come back one day, and find that it is nobody. */
-    void over(PlannedChange wanted) {
-        for (NodeId departing : wanted.change().departing()) {
-            if (wanted.isDead() && random.nextInt(3) == 0) {
-                cluster.schedule()
+    void onChangeFinished(PlannedChange planned) {
+        for (NodeId departing : planned.change().departingMembers()) {
+            if (planned.removesDeadMachine() && random.nextInt(3) == 0) {
+                cluster.scheduler()
                         .after(
                                 random.nextLong(LONGEST_ABSENCE_NANOS),
                                 departing + " comes back",
-                                () -> cluster.machine(departing).comeBack());
+                                () -> cluster.machine(departing).reactivate());
             }
         }
     }

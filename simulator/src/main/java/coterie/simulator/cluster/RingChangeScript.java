@@ -27,23 +27,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class RingChangeScript {
 
-    private static final long REQUEST_NANOS = 2_000 * Scenario.MILLIS;
+    private static final long REQUEST_TIMEOUT_NANOS = 2_000 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
     private final SimulatedOperator operator;
     private final SplittableRandom random;
-    private final ResponseChecker judge;
-    private final List<ProposalResult> decisions = new ArrayList<>();
-    private final List<Machine> newcomers = new ArrayList<>();
-    private long untilNanos;
-    private int written;
+    private final ResponseChecker checker;
+    private final List<ProposalResult> proposalResults = new ArrayList<>();
+    private final List<Machine> newMachines = new ArrayList<>();
+    private long lastTaskNanos;
+    private int writeCount;
 
     RingChangeScript(
             SimulatedCluster cluster, SimulatedOperator operator, SplittableRandom random) {
         this.cluster = cluster;
         this.operator = operator;
         this.random = random;
-        this.judge = new ResponseChecker(cluster);
+        this.checker = new ResponseChecker(cluster);
     }
 
     /** A node of that name joins. */
@@ -53,71 +53,77 @@ final class RingChangeScript {
 
     /** A node of that name joins, and takes so many shares. */
     Machine join(String name, int weight) {
-        Machine newcomer = newcomer(name);
-        Member member = new Member(newcomer.id(), Member.DEFAULT_ZONE, weight);
-        operator.want(new PlannedChange(new RingChange.Join(member), newcomer, false));
-        return newcomer;
+        Machine newMachine = addMachine(name);
+        Member member = new Member(newMachine.id(), Member.DEFAULT_ZONE, weight);
+        operator.request(new PlannedChange(new RingChange.Join(member), newMachine, false));
+        return newMachine;
     }
 
     void leave(String name) {
-        operator.want(new PlannedChange(new RingChange.Leave(new NodeId(name), true), null, false));
+        operator.request(
+                new PlannedChange(new RingChange.Leave(new NodeId(name), true), null, false));
     }
 
     /** Removes a node, which is dead from now on. */
-    void remove(String name) {
-        machine(name).giveUp();
-        operator.want(new PlannedChange(new RingChange.Remove(new NodeId(name), true), null, true));
+    void killAndRemove(String name) {
+        machine(name).declareDead();
+        operator.request(
+                new PlannedChange(new RingChange.Remove(new NodeId(name), true), null, true));
     }
 
     /** Another one takes a node's place; if that one is dead, it is from now on. */
-    Machine replace(String name, String by, boolean isDead) {
-        Machine newcomer = newcomer(by);
+    Machine replace(String name, String replacementName, boolean isDead) {
+        Machine newMachine = addMachine(replacementName);
         if (isDead) {
-            machine(name).giveUp();
+            machine(name).declareDead();
         }
-        operator.want(
+        operator.request(
                 new PlannedChange(
-                        new RingChange.Replace(new NodeId(name), Member.of(newcomer.id()), isDead),
-                        newcomer,
+                        new RingChange.Replace(
+                                new NodeId(name), Member.of(newMachine.id()), isDead),
+                        newMachine,
                         isDead));
-        return newcomer;
+        return newMachine;
     }
 
     /** Has another change proposed through a node. */
-    void propose(String through, RingChange change) {
-        propose(through, new Command.Begin(change, SimulatedCluster.address(change.subject())));
+    void propose(String entryNode, RingChange change) {
+        propose(entryNode, new Command.Begin(change, SimulatedCluster.address(change.subject())));
     }
 
     /** Has a node tell the cluster that it has this disk. */
-    void tellDisk(String name, long id) {
+    void registerDisk(String name, long id) {
         propose(name, new Command.SetDisk(new NodeId(name), id));
     }
 
-    void propose(String through, Command command) {
-        SimulatedProcess process = machine(through).process();
+    void propose(String entryNode, Command command) {
+        SimulatedProcess process = machine(entryNode).process();
         if (process != null) {
-            process.node().propose(command, 5_000 * Scenario.MILLIS, decisions::add);
+            process.node().propose(command, 5_000 * Scenario.MILLIS, proposalResults::add);
         }
     }
 
     /** What has become of those. */
-    List<ProposalResult> decisions() {
-        return decisions;
+    List<ProposalResult> proposalResults() {
+        return proposalResults;
     }
 
-    private Machine newcomer(String name) {
+    private Machine addMachine(String name) {
         Machine machine = cluster.addMachine(new NodeId(name), 2, random.split());
         machine.retire();
-        newcomers.add(machine);
+        newMachines.add(machine);
         return machine;
     }
 
     /** Runs the task when the cluster comes to that step, or to the end of a change, every time. */
-    void at(@Nullable Step step, Runnable task) {
-        cluster.chronicle()
-                .onEpoch(now -> {
-                    Step present = now.undertaking() == null ? null : now.undertaking().step();
-                    if (present == step) {
+    void atStep(@Nullable Step step, Runnable task) {
+        cluster.metadataChecker()
+                .addEpochListener(membership -> {
+                    Step currentStep =
+                            membership.pendingChange() == null
+                                    ? null
+                                    : membership.pendingChange().step();
+                    if (currentStep == step) {
                         task.run();
                     }
                 });
@@ -125,18 +131,19 @@ final class RingChangeScript {
 
     /** Runs the task at every epoch. */
     void atEachEpoch(Consumer<Membership> task) {
-        cluster.chronicle().onEpoch(task);
+        cluster.metadataChecker().addEpochListener(task);
     }
 
     void after(long millis, Runnable task) {
-        untilNanos = Math.max(untilNanos, cluster.schedule().now() + millis * Scenario.MILLIS);
-        cluster.schedule().after(millis * Scenario.MILLIS, "as the test wants", task);
+        lastTaskNanos =
+                Math.max(lastTaskNanos, cluster.scheduler().now() + millis * Scenario.MILLIS);
+        cluster.scheduler().after(millis * Scenario.MILLIS, "as the test wants", task);
     }
 
     /** The machine dies so much later, and comes back after as much time again. */
-    void crash(Machine machine, long inMillis, long downMillis) {
+    void crashAndRestart(Machine machine, long delayMillis, long downMillis) {
         after(
-                inMillis,
+                delayMillis,
                 () -> {
                     machine.crash();
                     after(downMillis, machine::start);
@@ -144,45 +151,52 @@ final class RingChangeScript {
     }
 
     /** Nothing gets through between these and all others for so long. */
-    void cutOff(List<Machine> some, long millis) {
-        deafen(some);
-        for (Machine one : some) {
-            others(some).forEach(other -> cluster.network().cut(one.id(), other));
+    void isolate(List<Machine> group, long millis) {
+        blockIncoming(group);
+        for (Machine machine : group) {
+            nodesOutside(group).forEach(other -> cluster.network().block(machine.id(), other));
         }
-        after(millis, cluster.network()::mend);
+        after(millis, cluster.network()::heal);
     }
 
     /** These hear nobody but each other for so long, and are heard by all. */
-    void deafen(List<Machine> some, long millis) {
-        deafen(some);
-        after(millis, cluster.network()::mend);
+    void blockIncoming(List<Machine> group, long millis) {
+        blockIncoming(group);
+        after(millis, cluster.network()::heal);
     }
 
-    private void deafen(List<Machine> some) {
-        for (Machine one : some) {
-            others(some).forEach(other -> cluster.network().cut(other, one.id()));
+    private void blockIncoming(List<Machine> group) {
+        for (Machine machine : group) {
+            nodesOutside(group).forEach(other -> cluster.network().block(other, machine.id()));
         }
     }
 
     /** All but these, whoever is about to come among them. */
-    private Set<NodeId> others(List<Machine> some) {
+    private Set<NodeId> nodesOutside(List<Machine> group) {
         Set<NodeId> others = new TreeSet<>(cluster.nodes());
-        newcomers.forEach(newcomer -> others.add(newcomer.id()));
-        some.forEach(one -> others.remove(one.id()));
+        newMachines.forEach(newMachine -> others.add(newMachine.id()));
+        group.forEach(machine -> others.remove(machine.id()));
         return others;
     }
 
     /** Writes each key through that node, to all of the first n of its replicas. */
-    void writeToAll(Machine through, int n) {
-        SimulatedProcess process = through.process();
+    void writeKeysToAllReplicas(Machine entryNode, int n) {
+        SimulatedProcess process = entryNode.process();
         if (process == null) {
             return;
         }
         for (Key key : cluster.scenario().keys()) {
-            RequestedQuorum ask = RequestedQuorum.strict(n, ReplicaCount.Word.ALL);
-            Value value = NamedValues.named("d-" + written++, 24);
-            ResponseChecker.Writing writing =
-                    judge.writing(process, key, ask, null, value, REQUEST_NANOS, "the director");
+            RequestedQuorum quorum = RequestedQuorum.strict(n, ReplicaCount.Symbolic.ALL);
+            Value value = NamedValues.create("d-" + writeCount++, 24);
+            ResponseChecker.PendingWrite pendingWrite =
+                    checker.beginWrite(
+                            process,
+                            key,
+                            quorum,
+                            null,
+                            value,
+                            REQUEST_TIMEOUT_NANOS,
+                            "the director");
             process.node()
                     .ordinaryKeys()
                     .put(
@@ -190,37 +204,43 @@ final class RingChangeScript {
                                     key,
                                     value,
                                     null,
-                                    ask.n(),
-                                    ask.count(),
-                                    ask.kind(),
-                                    REQUEST_NANOS),
-                            writing.request().answer(writing::check));
+                                    quorum.n(),
+                                    quorum.count(),
+                                    quorum.kind(),
+                                    REQUEST_TIMEOUT_NANOS),
+                            pendingWrite.request().withResponseChecks(pendingWrite::check));
         }
     }
 
     /** Reads each key through that node, from any one of the first n of its replicas. */
-    void readFromOne(Machine through, int n) {
-        SimulatedProcess process = through.process();
+    void readKeysFromOneReplica(Machine entryNode, int n) {
+        SimulatedProcess process = entryNode.process();
         if (process == null) {
             return;
         }
         for (Key key : cluster.scenario().keys()) {
-            RequestedQuorum ask = RequestedQuorum.strict(n, ReplicaCount.Word.ONE);
-            ResponseChecker.Reading reading =
-                    judge.reading(process, key, ask, null, REQUEST_NANOS, "the director");
+            RequestedQuorum quorum = RequestedQuorum.strict(n, ReplicaCount.Symbolic.ONE);
+            ResponseChecker.PendingRead pendingRead =
+                    checker.beginRead(
+                            process, key, quorum, null, REQUEST_TIMEOUT_NANOS, "the director");
             process.node()
                     .ordinaryKeys()
                     .get(
                             new GetRequest(
-                                    key, null, ask.n(), ask.count(), ask.kind(), REQUEST_NANOS),
-                            reading.request().answer(reading::check));
+                                    key,
+                                    null,
+                                    quorum.n(),
+                                    quorum.count(),
+                                    quorum.kind(),
+                                    REQUEST_TIMEOUT_NANOS),
+                            pendingRead.request().withResponseChecks(pendingRead::check));
         }
     }
 
     /** Stands still, and then goes on as if nothing had been. */
     void pause(Machine machine, long millis) {
         SimulatedProcess process = machine.process();
-        for (int shard = 0; process != null && shard < machine.shards(); shard++) {
+        for (int shard = 0; process != null && shard < machine.shardCount(); shard++) {
             process.stall(shard, millis * Scenario.MILLIS);
         }
     }
@@ -229,12 +249,12 @@ final class RingChangeScript {
      * These machines sleep for so long and wake together. For as much time as is given besides they
      * hear nobody but each other.
      */
-    void sleep(List<Machine> some, long millis, long aloneMillis) {
-        cutOff(some, millis + aloneMillis);
-        for (Machine one : some) {
-            SimulatedProcess process = one.process();
+    void suspend(List<Machine> group, long millis, long isolatedMillis) {
+        isolate(group, millis + isolatedMillis);
+        for (Machine machine : group) {
+            SimulatedProcess process = machine.process();
             if (process != null) {
-                process.sleep(millis * Scenario.MILLIS);
+                process.suspend(millis * Scenario.MILLIS);
             }
         }
     }
@@ -251,12 +271,12 @@ final class RingChangeScript {
     }
 
     /** One of the founders that runs, but none of these. */
-    Machine anyBut(Machine... these) {
+    Machine anyMemberExcept(Machine... excluded) {
         List<Machine> others =
                 cluster.scenario().nodes().stream()
                         .map(cluster::machine)
                         .filter(machine -> machine.process() != null)
-                        .filter(machine -> !List.of(these).contains(machine))
+                        .filter(machine -> !List.of(excluded).contains(machine))
                         .toList();
         return others.get(random.nextInt(others.size()));
     }
@@ -265,21 +285,21 @@ final class RingChangeScript {
      * Two founders without whom the others still agree: one that has no vote, and one that has and
      * does not lead.
      */
-    List<Machine> twoAside() {
-        List<NodeId> voters = cluster.chronicle().voters().nodes();
+    List<Machine> nonVoterAndFollower() {
+        List<NodeId> voters = cluster.metadataChecker().voters().nodes();
         Machine leader = leader();
-        List<Machine> voting =
+        List<Machine> voterMachines =
                 cluster.scenario().nodes().stream()
                         .filter(voters::contains)
                         .map(cluster::machine)
                         .toList();
-        Machine voteless = anyBut(voting.toArray(Machine[]::new));
-        return List.of(voteless, anyBut(leader, voteless));
+        Machine nonVoter = anyMemberExcept(voterMachines.toArray(Machine[]::new));
+        return List.of(nonVoter, anyMemberExcept(leader, nonVoter));
     }
 
     /** Whether something is still to happen. */
-    boolean isBusy() {
-        return cluster.schedule().now() < untilNanos;
+    boolean hasPendingTasks() {
+        return cluster.scheduler().now() < lastTaskNanos;
     }
 
     Machine machine(String name) {
@@ -287,7 +307,7 @@ final class RingChangeScript {
     }
 
     Membership membership() {
-        return cluster.chronicle().latest().membership();
+        return cluster.metadataChecker().latestMetadata().membership();
     }
 
     SimulatedCluster cluster() {

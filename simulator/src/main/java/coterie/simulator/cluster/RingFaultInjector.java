@@ -41,23 +41,25 @@ final class RingFaultInjector {
     }
 
     /** What is sent in place of the message, or null if nothing is, and its answer only made up. */
-    @Nullable Message outgoing(NodeId to, Message message) {
+    @Nullable Message alterOutgoing(NodeId to, Message message) {
         return switch (message) {
             case RingReport report when fault == PlantedFault.CLAIMS_EPOCH ->
-                    new RingReport(report.number(), at(newestEpoch(), report.transfers()));
+                    new RingReport(
+                            report.reportNumber(), withEpoch(newestEpoch(), report.transfers()));
             case RingReport report when fault == PlantedFault.CLAIMS_COPIES ->
                     new RingReport(
-                            report.number(),
-                            left(
+                            report.reportNumber(),
+                            statusWithRemaining(
                                     report.epoch(),
                                     0,
                                     report.transfers().handoversLeft(),
                                     report.transfers().dropsLeft()));
-            case RingReport report when fault == PlantedFault.IGNORES_LEASE && isSilent(to) -> {
-                pretend(
+            case RingReport report
+                    when fault == PlantedFault.IGNORES_LEASE && isUnresponsive(to) -> {
+                fakeReply(
                         to,
                         new LeaseGrant(
-                                report.number(),
+                                report.reportNumber(),
                                 true,
                                 Epoch.FIRST,
                                 LogSlot.FIRST,
@@ -67,8 +69,8 @@ final class RingFaultInjector {
             case WriteRequest.Replicate replicate
                     when fault == PlantedFault.WRITES_TO_ONE_RING
                             && replicate.hintFor() == null
-                            && isOfOtherRingAlone(to, replicate.key()) -> {
-                pretend(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));
+                            && isOutsideReadRing(to, replicate.key()) -> {
+                fakeReply(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));
                 yield null;
             }
             case RingReport _,
@@ -84,76 +86,81 @@ final class RingFaultInjector {
         };
     }
 
-    private void pretend(NodeId from, Message message) {
-        cluster.schedule()
-                .after(1_000, process.self() + " pretends", () -> process.hear(from, message));
+    private void fakeReply(NodeId from, Message message) {
+        cluster.scheduler()
+                .after(1_000, process.self() + " pretends", () -> process.deliver(from, message));
     }
 
     private Epoch newestEpoch() {
-        return cluster.chronicle().latest().membership().epoch();
+        return cluster.metadataChecker().latestMetadata().membership().epoch();
     }
 
-    private static TransferStatus at(Epoch epoch, TransferStatus status) {
-        return left(epoch, status.fetchesLeft(), status.handoversLeft(), status.dropsLeft());
+    private static TransferStatus withEpoch(Epoch epoch, TransferStatus status) {
+        return statusWithRemaining(
+                epoch, status.fetchesLeft(), status.handoversLeft(), status.dropsLeft());
     }
 
-    private static TransferStatus left(Epoch epoch, int fetches, int handovers, int drops) {
+    private static TransferStatus statusWithRemaining(
+            Epoch epoch, int fetches, int handovers, int drops) {
         return new TransferStatus(epoch, fetches, handovers, drops, 0, 0, List.of());
     }
 
-    private boolean isOfOtherRingAlone(NodeId node, Key key) {
+    private boolean isOutsideReadRing(NodeId node, Key key) {
         Topology topology = process.node().topology();
         PartitionId partition = cluster.partitioner().of(key);
         return topology.isChanging()
-                && !topology.reads()
-                        .preferenceList(partition, StoredRecord.MAX_COPIES)
+                && !topology.readRing()
+                        .preferenceList(partition, StoredRecord.MAX_REPLICA_COUNT)
                         .isPrimary(node);
     }
 
     /** What is heard in place of the message. */
-    Message incoming(NodeId from, Message message) {
+    Message alterIncoming(NodeId from, Message message) {
         if (fault == PlantedFault.PASSES_THE_SILENT
                 && message instanceof RingReport report
                 && from.equals(process.self())) {
-            for (NodeId member : process.node().agreed().membership().states().keySet()) {
-                if (isSilent(member)) {
-                    process.hear(
-                            member, new RingReport(report.number(), left(report.epoch(), 1, 1, 1)));
+            for (NodeId member : process.node().metadata().membership().states().keySet()) {
+                if (isUnresponsive(member)) {
+                    process.deliver(
+                            member,
+                            new RingReport(
+                                    report.reportNumber(),
+                                    statusWithRemaining(report.epoch(), 1, 1, 1)));
                 }
             }
         }
         return fault == PlantedFault.SKIPS_DRAIN && message instanceof LeaseGrant grant
                 ? new LeaseGrant(
-                        grant.number(),
-                        grant.given(),
-                        process.node().adopted(),
-                        grant.next(),
+                        grant.reportNumber(),
+                        grant.isGranted(),
+                        process.node().adoptedEpoch(),
+                        grant.nextSlot(),
                         grant.transfers())
                 : message;
     }
 
-    private boolean isSilent(NodeId member) {
-        SimulatedProcess there = cluster.machine(member).process();
-        return there == null
-                || there.stalledUntilNanos() > cluster.schedule().now()
-                || cluster.network().isCut(member, process.self());
+    private boolean isUnresponsive(NodeId member) {
+        SimulatedProcess peer = cluster.machine(member).process();
+        return peer == null
+                || peer.stalledUntilNanos() > cluster.scheduler().now()
+                || cluster.network().isBlocked(member, process.self());
     }
 
     /** The process goes by this from now on. */
-    void agreed(ClusterMetadata state) {
+    void onMetadata(ClusterMetadata state) {
         Topology topology = state.membership().topology();
-        Ring next = topology.also();
-        if (fault == PlantedFault.DROPS_TOO_EARLY && next != null) {
+        Ring nextRing = topology.extraWriteRing();
+        if (fault == PlantedFault.DROPS_TOO_EARLY && nextRing != null) {
             for (Key key : cluster.scenario().keys()) {
                 PartitionId partition = cluster.partitioner().of(key);
-                RecordLookup held = process.machine().durably(key);
-                boolean stays =
-                        next.preferenceList(partition, StoredRecord.MAX_COPIES)
+                RecordLookup lookup = process.machine().durableRecord(key);
+                boolean staysPrimary =
+                        nextRing.preferenceList(partition, StoredRecord.MAX_REPLICA_COUNT)
                                 .isPrimary(process.self());
-                if (!stays && held instanceof RecordLookup.Found(StoredRecord record)) {
+                if (!staysPrimary && lookup instanceof RecordLookup.Found(StoredRecord record)) {
                     int shard = process.machine().disks().shardOf(key);
                     DropRecord drop = new DropRecord(ExpectedVersion.of(key, record));
-                    process.engines().get(shard).engine().update(key, drop, _ -> {});
+                    process.shards().get(shard).engine().update(key, drop, _ -> {});
                 }
             }
         }

@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  * @param keys the keys in use; few, so that clients conflict
  * @param clients the number of clients
  * @param requests the total number of requests
- * @param thinkNanos how long a client pauses on average
- * @param requestsInFlight the limit of concurrent requests per shard
- * @param siblings the maximum number of siblings of a key
- * @param weather the network faults
- * @param troubles the node failures
- * @param pace the normal latencies
- * @param upkeep the hint and repair settings
- * @param turnover the membership changes
+ * @param thinkTimeNanos how long a client pauses on average
+ * @param maxRequestsInFlight the limit of concurrent requests per shard
+ * @param maxSiblings the maximum number of siblings of a key
+ * @param networkFaults the network faults
+ * @param nodeFailures the node failures
+ * @param latency the normal latencies
+ * @param repairConfig the hint and repair settings
+ * @param churn the membership changes
  * @param fault the planted fault, if any
  */
 public record Scenario(
@@ -42,14 +42,14 @@ public record Scenario(
         List<Key> keys,
         int clients,
         int requests,
-        long thinkNanos,
-        int requestsInFlight,
-        int siblings,
-        NetworkFaults weather,
-        NodeFailures troubles,
-        LatencyModel pace,
-        RepairConfig upkeep,
-        MembershipChurn turnover,
+        long thinkTimeNanos,
+        int maxRequestsInFlight,
+        int maxSiblings,
+        NetworkFaults networkFaults,
+        NodeFailures nodeFailures,
+        LatencyModel latency,
+        RepairConfig repairConfig,
+        MembershipChurn churn,
         PlantedFault fault) {
 
     static final long MILLIS = 1_000_000L;
@@ -58,43 +58,47 @@ public record Scenario(
     private static final long TOMBSTONE_MIN_AGE_MILLIS = 15_000;
 
     /** So much less often something happens in a run that takes long. */
-    private static final long TIMEOUT = 20;
+    private static final long LONG_RUN_FAILURE_INTERVAL_FACTOR = 20;
 
-    private static final int STAGED_PARTITIONS = 8;
-    private static final int STAGED_KEYS = 16;
+    private static final int FIXED_PARTITIONS = 8;
+    private static final int TRANSCRIPT_KEYS = 16;
 
     /**
      * The delay and fault rates of the network between two nodes.
      *
      * @param delayNanos the mean message delay
-     * @param dropped the share of messages that are lost
-     * @param doubled the share that is duplicated
-     * @param straggling the share that is delayed much longer, and so reordered
-     * @param broken the share after which the connection breaks
+     * @param dropRate the share of messages that are lost
+     * @param duplicateRate the share that is duplicated
+     * @param stragglerRate the share that is delayed much longer, and so reordered
+     * @param disconnectRate the share after which the connection breaks
      */
     public record NetworkFaults(
-            long delayNanos, double dropped, double doubled, double straggling, double broken) {
+            long delayNanos,
+            double dropRate,
+            double duplicateRate,
+            double stragglerRate,
+            double disconnectRate) {
 
         /** Nothing is lost, and little is late. */
-        public static final NetworkFaults FAIR = new NetworkFaults(MILLIS / 2, 0, 0, 0, 0);
+        public static final NetworkFaults NONE = new NetworkFaults(MILLIS / 2, 0, 0, 0, 0);
     }
 
     /**
      * The rates of node and disk failures.
      *
-     * @param everyNanos the mean time between failures; 0 for none
-     * @param damageEveryNanos the mean time between corrupted records; 0 for none
-     * @param wipeEveryNanos the mean time between lost disks; 0 for none
-     * @param crashes the share of a node's writes that are soon followed by a crash, while they are
-     *     in flight or syncing
-     * @param longestDownNanos the maximum downtime of a node
+     * @param failureIntervalNanos the mean time between failures; 0 for none
+     * @param corruptionIntervalNanos the mean time between corrupted records; 0 for none
+     * @param wipeIntervalNanos the mean time between lost disks; 0 for none
+     * @param crashRate the share of a node's writes that are soon followed by a crash, while they
+     *     are in flight or syncing
+     * @param maxDowntimeNanos the maximum downtime of a node
      */
     public record NodeFailures(
-            long everyNanos,
-            long damageEveryNanos,
-            long wipeEveryNanos,
-            double crashes,
-            long longestDownNanos) {
+            long failureIntervalNanos,
+            long corruptionIntervalNanos,
+            long wipeIntervalNanos,
+            double crashRate,
+            long maxDowntimeNanos) {
 
         /** Nothing. */
         public static final NodeFailures NONE = new NodeFailures(0, 0, 0, 0, MILLIS);
@@ -104,13 +108,16 @@ public record Scenario(
      * The hint and repair settings of the nodes.
      *
      * @param hints the hinted handoff settings
-     * @param hintBytes the maximum size of a shard's hints for one target
+     * @param maxHintBytes the maximum size of a shard's hints for one target
      * @param repair the settings for anti-entropy repair and for purging tombstones
-     * @param budgetBytes a shard's repair budget per second, or 0 for a rate that does not affect
-     *     clients
+     * @param budgetBytesPerSecond a shard's repair budget per second, or 0 for a rate that does not
+     *     affect clients
      */
     public record RepairConfig(
-            HintSettings hints, long hintBytes, RepairSettings repair, long budgetBytes) {
+            HintSettings hints,
+            long maxHintBytes,
+            RepairSettings repair,
+            long budgetBytesPerSecond) {
 
         static final RepairSettings ROUNDS_ON_DEMAND = new RepairSettings(false, 3_600_000, 20_000);
 
@@ -131,28 +138,28 @@ public record Scenario(
         SplittableRandom random = new SplittableRandom(seed);
         int members = nodes > 0 ? nodes : random.nextInt(3, 7);
         int partitions = 1 << random.nextInt(2, 5);
-        int everywhere = List.of(0, 1, 2, 4).get(random.nextInt(4));
-        List<Integer> shardsOfNodes = new ArrayList<>();
+        int uniformShards = List.of(0, 1, 2, 4).get(random.nextInt(4));
+        List<Integer> shardCounts = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            int own = List.of(1, 2, 4).get(random.nextInt(3));
-            shardsOfNodes.add(shards > 0 ? shards : everywhere > 0 ? everywhere : own);
+            int nodeShards = List.of(1, 2, 4).get(random.nextInt(3));
+            shardCounts.add(shards > 0 ? shards : uniformShards > 0 ? uniformShards : nodeShards);
         }
         // Long enough for deletions to be forgotten, and for hints to grow old.
-        boolean patient = random.nextInt(5) == 0;
+        boolean isLongRun = random.nextInt(5) == 0;
         return new Scenario(
                 seed,
                 ring(members, partitions, random),
-                shardsOfNodes,
-                keys(patient ? random.nextInt(6, 20) : random.nextInt(1, 7)),
-                patient ? random.nextInt(2, 5) : random.nextInt(2, 9),
-                patient ? random.nextInt(80, 160) : random.nextInt(80, 320),
-                (patient ? random.nextLong(1_500, 4_000) : random.nextLong(2, 60)) * MILLIS,
+                shardCounts,
+                keys(isLongRun ? random.nextInt(6, 20) : random.nextInt(1, 7)),
+                isLongRun ? random.nextInt(2, 5) : random.nextInt(2, 9),
+                isLongRun ? random.nextInt(80, 160) : random.nextInt(80, 320),
+                (isLongRun ? random.nextLong(1_500, 4_000) : random.nextLong(2, 60)) * MILLIS,
                 random.nextInt(4) == 0 ? random.nextInt(2, 5) : 4_096,
                 random.nextInt(5) == 0 ? random.nextInt(2, 6) : 100,
-                weather(random),
-                troubles(random, patient),
+                drawNetworkFaults(random),
+                drawNodeFailures(random, isLongRun),
                 LatencyModel.VARIED,
-                upkeep(random),
+                drawRepairConfig(random),
                 MembershipChurn.NONE,
                 fault);
     }
@@ -161,12 +168,12 @@ public record Scenario(
      * A scenario in which nodes are away all the time, and others keep for them what nobody else
      * has: mistakes that need much bad luck elsewhere show here soon.
      */
-    static Scenario ofAbsences(long seed, PlantedFault fault) {
+    static Scenario withFrequentOutages(long seed, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed);
         int members = random.nextInt(4, 7);
         return new Scenario(
                 seed,
-                ring(members, STAGED_PARTITIONS, random),
+                ring(members, FIXED_PARTITIONS, random),
                 Collections.nCopies(members, 1),
                 keys(4),
                 6,
@@ -174,12 +181,12 @@ public record Scenario(
                 10 * MILLIS,
                 4_096,
                 100,
-                NetworkFaults.FAIR,
+                NetworkFaults.NONE,
                 new NodeFailures(60 * MILLIS, 60 * MILLIS, 0, 0.05, 1_500 * MILLIS),
                 LatencyModel.VARIED,
                 new RepairConfig(
                         new HintSettings(true, random.nextLong(50, 500)),
-                        RepairConfig.DEFAULT.hintBytes(),
+                        RepairConfig.DEFAULT.maxHintBytes(),
                         RepairConfig.ROUNDS_ON_DEMAND,
                         0),
                 MembershipChurn.NONE,
@@ -187,12 +194,13 @@ public record Scenario(
     }
 
     /** The scenario of a seed in which the ring changes so often while clients work. */
-    public static Scenario ofChanges(long seed, int changes, PlantedFault fault) {
-        return ofChanges(seed, changes, fault, LogProtocol.PAXOS);
+    public static Scenario withRingChanges(long seed, int changes, PlantedFault fault) {
+        return withRingChanges(seed, changes, fault, LogProtocol.PAXOS);
     }
 
     /** The same over any protocol of the log. */
-    public static Scenario ofChanges(long seed, int changes, PlantedFault fault, LogProtocol log) {
+    public static Scenario withRingChanges(
+            long seed, int changes, PlantedFault fault, LogProtocol log) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x7E_11);
         int members = random.nextInt(3, 6);
         int partitions = 1 << random.nextInt(2, 5);
@@ -200,7 +208,7 @@ public record Scenario(
         for (int i = 0; i < members; i++) {
             shards.add(List.of(1, 2, 4).get(random.nextInt(3)));
         }
-        NodeFailures troubles = troubles(random, false);
+        NodeFailures nodeFailures = drawNodeFailures(random, false);
         return new Scenario(
                 seed,
                 ring(members, partitions, random),
@@ -211,26 +219,26 @@ public record Scenario(
                 random.nextLong(50, 500) * MILLIS,
                 4_096,
                 100,
-                weather(random),
+                drawNetworkFaults(random),
                 new NodeFailures(
-                        5 * troubles.everyNanos(),
-                        5 * troubles.damageEveryNanos(),
-                        5 * troubles.wipeEveryNanos(),
-                        troubles.crashes() / 5,
-                        troubles.longestDownNanos()),
+                        5 * nodeFailures.failureIntervalNanos(),
+                        5 * nodeFailures.corruptionIntervalNanos(),
+                        5 * nodeFailures.wipeIntervalNanos(),
+                        nodeFailures.crashRate() / 5,
+                        nodeFailures.maxDowntimeNanos()),
                 LatencyModel.VARIED,
-                upkeep(random),
+                drawRepairConfig(random),
                 MembershipChurn.draw(random, changes, log),
                 fault);
     }
 
     /** A cluster of four nodes to which happens what a test has in mind, and nothing else. */
-    static Scenario ofPlot(long seed, int clients, int driftMillionths, PlantedFault fault) {
+    static Scenario forScript(long seed, int clients, int maxDriftPpm, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x91_07);
-        MembershipChurn plain = MembershipChurn.ON_DEMAND;
+        MembershipChurn defaults = MembershipChurn.ON_DEMAND;
         return new Scenario(
                 seed,
-                ring(4, STAGED_PARTITIONS, null),
+                ring(4, FIXED_PARTITIONS, null),
                 List.of(1, 2, 1, 2),
                 keys(6),
                 clients,
@@ -245,18 +253,18 @@ public record Scenario(
                 new MembershipChurn(
                         true,
                         0,
-                        plain.maxMembers(),
-                        plain.pauseNanos(),
-                        plain.voters(),
-                        plain.leaseNanos(),
-                        driftMillionths,
+                        defaults.maxMembers(),
+                        defaults.pauseNanos(),
+                        defaults.maxVoters(),
+                        defaults.leaseNanos(),
+                        maxDriftPpm,
                         false,
                         LogProtocol.PAXOS),
                 fault);
     }
 
     /** A cluster that nothing happens to but its clients. */
-    public Scenario quiet() {
+    public Scenario withoutFailures() {
         return new Scenario(
                 seed,
                 ring,
@@ -264,14 +272,14 @@ public record Scenario(
                 keys,
                 clients,
                 requests,
-                thinkNanos,
-                requestsInFlight,
-                siblings,
-                NetworkFaults.FAIR,
+                thinkTimeNanos,
+                maxRequestsInFlight,
+                maxSiblings,
+                NetworkFaults.NONE,
                 NodeFailures.NONE,
-                pace,
-                upkeep,
-                turnover,
+                latency,
+                repairConfig,
+                churn,
                 fault);
     }
 
@@ -279,31 +287,31 @@ public record Scenario(
      * A cluster whose every step is told in a transcript: no client is there by itself, nothing
      * befalls it, and everything of a kind takes the same time.
      */
-    static Scenario staged(int nodes, boolean hints) {
-        return staged(nodes, hints ? RepairConfig.DEFAULT : RepairConfig.WITHOUT_HINTS);
+    static Scenario forTranscript(int nodes, boolean hints) {
+        return forTranscript(nodes, hints ? RepairConfig.DEFAULT : RepairConfig.WITHOUT_HINTS);
     }
 
     /** The same, with nodes that were told how to keep and to repair. */
-    static Scenario staged(int nodes, RepairConfig upkeep) {
+    static Scenario forTranscript(int nodes, RepairConfig repairConfig) {
         return new Scenario(
                 0,
-                ring(nodes, STAGED_PARTITIONS, null),
+                ring(nodes, FIXED_PARTITIONS, null),
                 Collections.nCopies(nodes, 1),
-                keys(STAGED_KEYS),
+                keys(TRANSCRIPT_KEYS),
                 0,
                 0,
                 0,
                 4_096,
                 100,
-                NetworkFaults.FAIR,
+                NetworkFaults.NONE,
                 NodeFailures.NONE,
                 LatencyModel.STEADY,
-                upkeep,
+                repairConfig,
                 MembershipChurn.NONE,
                 PlantedFault.NONE);
     }
 
-    private static RepairConfig upkeep(SplittableRandom random) {
+    private static RepairConfig drawRepairConfig(SplittableRandom random) {
         HintSettings hints =
                 switch (random.nextInt(5)) {
                     case 0 -> RepairConfig.WITHOUT_HINTS.hints();
@@ -311,52 +319,61 @@ public record Scenario(
                     default -> new HintSettings(true, random.nextLong(50, 3_000));
                 };
         long bytes =
-                random.nextInt(3) > 0 ? RepairConfig.DEFAULT.hintBytes() : random.nextLong(2_000);
-        boolean rounds = random.nextInt(4) > 0;
+                random.nextInt(3) > 0
+                        ? RepairConfig.DEFAULT.maxHintBytes()
+                        : random.nextLong(2_000);
+        boolean periodicRepair = random.nextInt(4) > 0;
         long interval = random.nextLong(1_000, 15_000);
         return new RepairConfig(
-                hints, bytes, new RepairSettings(rounds, interval, TOMBSTONE_MIN_AGE_MILLIS), 0);
+                hints,
+                bytes,
+                new RepairSettings(periodicRepair, interval, TOMBSTONE_MIN_AGE_MILLIS),
+                0);
     }
 
-    private static NetworkFaults weather(SplittableRandom random) {
+    private static NetworkFaults drawNetworkFaults(SplittableRandom random) {
         return random.nextInt(6) == 0
-                ? NetworkFaults.FAIR
+                ? NetworkFaults.NONE
                 : new NetworkFaults(
                         random.nextLong(MILLIS / 5, 20 * MILLIS),
-                        rarely(random, 0.1),
-                        rarely(random, 0.1),
-                        rarely(random, 0.1),
-                        rarely(random, 0.01));
+                        drawRate(random, 0.1),
+                        drawRate(random, 0.1),
+                        drawRate(random, 0.1),
+                        drawRate(random, 0.01));
     }
 
-    private static NodeFailures troubles(SplittableRandom random, boolean patient) {
+    private static NodeFailures drawNodeFailures(SplittableRandom random, boolean isLongRun) {
         return random.nextInt(8) == 0
                 ? NodeFailures.NONE
                 : new NodeFailures(
-                        random.nextLong(50, 1_500) * (patient ? TIMEOUT : 1) * MILLIS,
+                        random.nextLong(50, 1_500)
+                                * (isLongRun ? LONG_RUN_FAILURE_INTERVAL_FACTOR : 1)
+                                * MILLIS,
                         random.nextBoolean()
                                 ? 0
-                                : random.nextLong(20, 1_000) * (patient ? TIMEOUT : 1) * MILLIS,
+                                : random.nextLong(20, 1_000)
+                                        * (isLongRun ? LONG_RUN_FAILURE_INTERVAL_FACTOR : 1)
+                                        * MILLIS,
                         random.nextInt(3) > 0 ? 0 : random.nextLong(200, 5_000) * MILLIS,
-                        rarely(random, 0.05),
+                        drawRate(random, 0.05),
                         (random.nextInt(4) > 0 ? 3_000 : 20_000) * MILLIS);
     }
 
-    private static double rarely(SplittableRandom random, double most) {
-        return random.nextBoolean() ? 0 : random.nextDouble() * most;
+    private static double drawRate(SplittableRandom random, double maxRate) {
+        return random.nextBoolean() ? 0 : random.nextDouble() * maxRate;
     }
 
     /** Of equal members in one zone, or as the random source has it. */
     private static Ring ring(int members, int partitions, @Nullable SplittableRandom random) {
         int zones = random == null || random.nextBoolean() ? 1 : random.nextInt(2, 4);
-        int heaviest = random == null || random.nextBoolean() ? 1 : 4;
+        int maxWeight = random == null || random.nextBoolean() ? 1 : 4;
         return Ring.initial(
                 IntStream.rangeClosed(1, members)
                         .mapToObj(number -> {
                             int weight =
-                                    random == null || heaviest == 1
+                                    random == null || maxWeight == 1
                                             ? 1
-                                            : random.nextInt(1, heaviest + 1);
+                                            : random.nextInt(1, maxWeight + 1);
                             NodeId id = new NodeId("n" + number);
                             return new Member(id, "zone-" + number % zones, weight);
                         })
@@ -372,13 +389,13 @@ public record Scenario(
     }
 
     /** The most idle entries that contexts keep: few in every other run, to see them forgotten. */
-    int keptIdle() {
-        return seed % 2 == 0 ? 1 : Purge.KEPT_IDLE;
+    int maxPrunableContextEntries() {
+        return seed % 2 == 0 ? 1 : Purge.MAX_RETAINED_PRUNABLE_ENTRIES;
     }
 
     /** Whether clients take long, so that deletions are forgotten and hints grow old meanwhile. */
-    boolean waitsInOrder() {
-        return thinkNanos > 1_000 * MILLIS;
+    boolean isLongRun() {
+        return thinkTimeNanos > 1_000 * MILLIS;
     }
 
     /** The nodes, in the order of the ring's members. */

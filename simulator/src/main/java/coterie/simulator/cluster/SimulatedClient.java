@@ -24,98 +24,102 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedClient {
 
     private static final int MAX_CONTEXTS_KEPT = 5;
-    private static final double IMPATIENT = 0.05;
+    private static final double EARLY_GIVE_UP_RATE = 0.05;
 
     private final SimulatedCluster cluster;
-    private final ResponseChecker judge;
+    private final ResponseChecker checker;
     private final SplittableRandom random;
     private final String name;
     private final Map<Key, Deque<CausalContext>> contexts = new TreeMap<>();
-    private int left;
-    private int written;
+    private int remainingRequests;
+    private int writeCount;
 
     /**
      * @param requests how many it makes
      */
     SimulatedClient(SimulatedCluster cluster, SplittableRandom random, String name, int requests) {
         this.cluster = cluster;
-        this.judge = new ResponseChecker(cluster);
+        this.checker = new ResponseChecker(cluster);
         this.random = random;
         this.name = name;
-        this.left = requests;
+        this.remainingRequests = requests;
     }
 
     void start() {
-        think();
+        scheduleNextRequest();
     }
 
     boolean isDone() {
-        return left == 0;
+        return remainingRequests == 0;
     }
 
-    private void think() {
-        long pause = random.nextLong(1, 2 * cluster.scenario().thinkNanos());
-        cluster.schedule().after(pause, name, this::act);
+    private void scheduleNextRequest() {
+        long pause = random.nextLong(1, 2 * cluster.scenario().thinkTimeNanos());
+        cluster.scheduler().after(pause, name, this::sendRequest);
     }
 
-    private void act() {
-        if (left == 0 && !cluster.hasWork()) {
+    private void sendRequest() {
+        if (remainingRequests == 0 && !cluster.needsClientLoad()) {
             return;
         }
-        left = Math.max(0, left - 1);
-        List<SimulatedProcess> running = cluster.servers();
+        remainingRequests = Math.max(0, remainingRequests - 1);
+        List<SimulatedProcess> running = cluster.servingProcesses();
         if (running.isEmpty()) {
-            think();
+            scheduleNextRequest();
             return;
         }
         SimulatedProcess process = running.get(random.nextInt(running.size()));
         Key key = pick(cluster.scenario().keys());
-        Turn turn = new Turn();
-        int dice = random.nextInt(100);
-        if (dice < 42) {
-            get(process, key, turn);
-        } else if (dice < 94) {
-            put(process, key, turn);
-        } else if (dice < 97) {
-            held(process, key, turn);
+        Iteration iteration = new Iteration();
+        int roll = random.nextInt(100);
+        if (roll < 42) {
+            get(process, key, iteration);
+        } else if (roll < 94) {
+            put(process, key, iteration);
+        } else if (roll < 97) {
+            readReplica(process, key, iteration);
         } else {
-            list(process, key, turn);
+            list(process, key, iteration);
         }
         // A client whose process dies, or who has no timeout, goes on by itself.
         long maxWait =
-                random.nextDouble() < IMPATIENT ? 5 * Scenario.MILLIS : 8_000 * Scenario.MILLIS;
-        cluster.schedule().after(maxWait, name + " gives up", turn::end);
-        process.onDeath(turn::end);
+                random.nextDouble() < EARLY_GIVE_UP_RATE
+                        ? 5 * Scenario.MILLIS
+                        : 8_000 * Scenario.MILLIS;
+        cluster.scheduler().after(maxWait, name + " gives up", iteration::end);
+        process.onDeath(iteration::end);
     }
 
     /** One request of this client. However it ends, the client continues exactly once. */
-    private final class Turn {
+    private final class Iteration {
         private boolean ended;
 
         void end() {
             if (!ended) {
                 ended = true;
-                think();
+                scheduleNextRequest();
             }
         }
     }
 
-    private void get(SimulatedProcess process, Key key, Turn turn) {
-        RequestedQuorum ask = ask();
-        CausalContext atLeast = random.nextInt(8) == 0 ? context(key) : null;
+    private void get(SimulatedProcess process, Key key, Iteration iteration) {
+        RequestedQuorum quorum = drawQuorum();
+        CausalContext minContext = random.nextInt(8) == 0 ? pickContext(key) : null;
         long timeout = timeoutNanos();
-        ResponseChecker.Reading reading = judge.reading(process, key, ask, atLeast, timeout, name);
+        ResponseChecker.PendingRead pendingRead =
+                checker.beginRead(process, key, quorum, minContext, timeout, name);
         GetRequest request =
-                new GetRequest(key, atLeast, ask.n(), ask.count(), ask.kind(), timeout);
+                new GetRequest(key, minContext, quorum.n(), quorum.count(), quorum.kind(), timeout);
         process.node()
                 .ordinaryKeys()
                 .get(
                         request,
-                        reading.request()
-                                .answer(outcome -> {
-                                    CausalContext context = reading.check(outcome);
-                                    keep(key, context);
-                                    turn.end();
+                        pendingRead
+                                .request()
+                                .withResponseChecks(outcome -> {
+                                    CausalContext context = pendingRead.check(outcome);
+                                    rememberContext(key, context);
+                                    iteration.end();
                                 }));
     }
 
@@ -125,30 +129,32 @@ final class SimulatedClient {
         return draw == 1 ? 8_200 : draw % 10 == 0 ? 600 : 24;
     }
 
-    private void put(SimulatedProcess process, Key key, Turn turn) {
-        RequestedQuorum ask = ask();
-        CausalContext seen = random.nextInt(4) == 0 ? null : context(key);
+    private void put(SimulatedProcess process, Key key, Iteration iteration) {
+        RequestedQuorum quorum = drawQuorum();
+        CausalContext context = random.nextInt(4) == 0 ? null : pickContext(key);
         Value value =
-                random.nextInt(cluster.scenario().waitsInOrder() ? 2 : 7) == 0
+                random.nextInt(cluster.scenario().isLongRun() ? 2 : 7) == 0
                         ? Tombstone.TOMBSTONE
-                        : NamedValues.named(name + "-" + written++, valueBytes());
+                        : NamedValues.create(name + "-" + writeCount++, valueBytes());
         long timeout = timeoutNanos();
-        ResponseChecker.Writing writing =
-                judge.writing(process, key, ask, seen, value, timeout, name);
+        ResponseChecker.PendingWrite pendingWrite =
+                checker.beginWrite(process, key, quorum, context, value, timeout, name);
         PutRequest request =
-                new PutRequest(key, value, seen, ask.n(), ask.count(), ask.kind(), timeout);
+                new PutRequest(
+                        key, value, context, quorum.n(), quorum.count(), quorum.kind(), timeout);
         process.node()
                 .ordinaryKeys()
                 .put(
                         request,
-                        writing.request()
-                                .answer(outcome -> {
-                                    keep(key, writing.check(outcome));
-                                    turn.end();
+                        pendingWrite
+                                .request()
+                                .withResponseChecks(outcome -> {
+                                    rememberContext(key, pendingWrite.check(outcome));
+                                    iteration.end();
                                 }));
     }
 
-    private void held(SimulatedProcess process, Key key, Turn turn) {
+    private void readReplica(SimulatedProcess process, Key key, Iteration iteration) {
         NodeId member = pick(cluster.nodes());
         long timeout = timeoutNanos();
         ClientRequest request =
@@ -159,17 +165,17 @@ final class SimulatedClient {
                         timeout);
         process.node()
                 .ordinaryKeys()
-                .held(
+                .readReplica(
                         key,
                         member,
                         timeout,
-                        request.answer(outcome -> {
-                            judge.checkHeld(key, member, outcome);
-                            turn.end();
+                        request.withResponseChecks(outcome -> {
+                            checker.checkReplicaRead(key, member, outcome);
+                            iteration.end();
                         }));
     }
 
-    private void list(SimulatedProcess process, Key key, Turn turn) {
+    private void list(SimulatedProcess process, Key key, Iteration iteration) {
         byte[] prefix = random.nextBoolean() ? new byte[0] : key.bytes();
         byte[] after = random.nextInt(3) == 0 ? pick(cluster.scenario().keys()).bytes() : null;
         int limit = random.nextInt(1, 6);
@@ -181,34 +187,38 @@ final class SimulatedClient {
                 .ordinaryKeys()
                 .list(
                         list,
-                        request.answer(outcome -> {
-                            judge.checkListed(list, outcome);
-                            turn.end();
+                        request.withResponseChecks(outcome -> {
+                            checker.checkListing(list, outcome);
+                            iteration.end();
                         }));
     }
 
-    private RequestedQuorum ask() {
-        RequestedQuorum ask = RequestedQuorum.draw(random, cluster.maxCopies());
-        return cluster.scenario().turnover().settings() ? ask.spelledOut() : ask;
+    private RequestedQuorum drawQuorum() {
+        RequestedQuorum quorum = RequestedQuorum.draw(random, cluster.maxReplicaCount());
+        return cluster.scenario().churn().changesBucketProperties()
+                ? quorum.withExplicitDefaults()
+                : quorum;
     }
 
-    private void keep(Key key, @Nullable CausalContext context) {
+    private void rememberContext(Key key, @Nullable CausalContext context) {
         if (context != null) {
-            Deque<CausalContext> kept = contexts.computeIfAbsent(key, _ -> new ArrayDeque<>());
-            kept.addFirst(context);
-            if (kept.size() > MAX_CONTEXTS_KEPT) {
-                kept.removeLast();
+            Deque<CausalContext> recentContexts =
+                    contexts.computeIfAbsent(key, _ -> new ArrayDeque<>());
+            recentContexts.addFirst(context);
+            if (recentContexts.size() > MAX_CONTEXTS_KEPT) {
+                recentContexts.removeLast();
             }
         }
     }
 
     /** The last context, mostly, else an older one; null if this client has none. */
-    private @Nullable CausalContext context(Key key) {
-        List<CausalContext> kept = List.copyOf(contexts.getOrDefault(key, new ArrayDeque<>()));
-        if (kept.isEmpty()) {
+    private @Nullable CausalContext pickContext(Key key) {
+        List<CausalContext> recentContexts =
+                List.copyOf(contexts.getOrDefault(key, new ArrayDeque<>()));
+        if (recentContexts.isEmpty()) {
             return null;
         }
-        return random.nextInt(4) == 0 ? pick(kept) : kept.getFirst();
+        return random.nextInt(4) == 0 ? pick(recentContexts) : recentContexts.getFirst();
     }
 
     private long timeoutNanos() {

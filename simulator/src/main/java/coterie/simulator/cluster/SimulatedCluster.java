@@ -7,7 +7,7 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.shard.Event;
-import coterie.replication.testkit.Clock;
+import coterie.replication.testkit.ClockDrift;
 import coterie.replication.testkit.Network;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -36,66 +36,68 @@ import java.util.function.Consumer;
  */
 final class SimulatedCluster {
 
-    private static final int MAX_COPIES = 3;
+    private static final int MAX_N_WITH_RING_CHANGES = 3;
 
     private final Scenario scenario;
-    private final TracedScheduler schedule;
-    private final NodeObserver narrator;
-    private final Violations findings;
+    private final TracedScheduler scheduler;
+    private final NodeObserver observer;
+    private final Violations violations;
     private final Network network;
-    private double breakage;
+    private double disconnectRate;
     private final Map<NodeId, Machine> machines = new TreeMap<>();
     private final Map<Key, KeyHistory> histories = new TreeMap<>();
-    private final Map<Key, KeyGuarantees> promises = new TreeMap<>();
-    private final HintChecker keptHints = new HintChecker(this);
-    private final MetadataLogChecker chronicle;
-    private final SimulatedLogs logs;
-    private final JoinSimulator doorkeeper;
-    private final List<Consumer<NodeId>> onIssue = new ArrayList<>();
-    private final Map<Event, Integer> marks = new EnumMap<>(Event.class);
-    private final Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
-    private BooleanSupplier changing = () -> false;
-    private BooleanSupplier plotted = () -> false;
+    private final Map<Key, KeyGuarantees> guarantees = new TreeMap<>();
+    private final HintChecker hintChecker = new HintChecker(this);
+    private final MetadataLogChecker metadataChecker;
+    private final SimulatedLogProtocol logProtocol;
+    private final JoinSimulator joinSimulator;
+    private final List<Consumer<NodeId>> dotListeners = new ArrayList<>();
+    private final Map<Event, Integer> eventCounts = new EnumMap<>(Event.class);
+    private final Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
+    private BooleanSupplier ringChangesPending = () -> false;
+    private BooleanSupplier scriptPending = () -> false;
     private Interceptor interceptor = Interceptor.NONE;
     private boolean hasStrongKeys;
     private boolean healing;
-    private int answered;
-    private int failed;
+    private int responseCount;
+    private int failureCount;
 
     SimulatedCluster(
             Scenario scenario,
-            TracedScheduler schedule,
+            TracedScheduler scheduler,
             SplittableRandom random,
-            NodeObserver narrator) {
+            NodeObserver observer) {
         this.scenario = scenario;
-        this.schedule = schedule;
-        this.narrator = narrator;
-        this.findings = new Violations(schedule);
-        this.network = new Network(schedule.time(), random.split());
-        setWeather(scenario.weather());
-        IssuedDots issued = new IssuedDots(findings);
+        this.scheduler = scheduler;
+        this.observer = observer;
+        this.violations = new Violations(scheduler);
+        this.network = new Network(scheduler.time(), random.split());
+        setNetworkFaults(scenario.networkFaults());
+        IssuedDots issuedDots = new IssuedDots(violations);
         for (Key key : scenario.keys()) {
-            KeyHistory history = new KeyHistory(key, findings, issued);
+            KeyHistory history = new KeyHistory(key, violations, issuedDots);
             histories.put(key, history);
-            promises.put(key, new KeyGuarantees(history, findings));
+            guarantees.put(key, new KeyGuarantees(history, violations));
         }
-        this.doorkeeper = new JoinSimulator(this, new SplittableRandom(scenario.seed() ^ 0xD0_08));
+        this.joinSimulator =
+                new JoinSimulator(this, new SplittableRandom(scenario.seed() ^ 0xD0_08));
         List<NodeId> nodes = scenario.nodes();
         for (int i = 0; i < nodes.size(); i++) {
             addMachine(nodes.get(i), scenario.shards().get(i), random.split());
         }
         ClusterMetadata initial = ClusterMetadata.initial(scenario.ring(), addresses(nodes));
-        if (scenario.turnover().agreed()) {
-            long lease = scenario.turnover().leaseNanos();
+        if (scenario.churn().hasMetadataLog()) {
+            long lease = scenario.churn().leaseNanos();
             initial = initial.with(new LeaseMetadata(lease, lease));
         }
-        int voters = scenario.turnover().voters();
-        Snapshot first = BootstrapSnapshot.snapshot(initial, voters);
-        this.logs = new SimulatedLogs(scenario.turnover().log());
-        this.chronicle = new MetadataLogChecker(findings, initial, first.voters());
-        if (scenario.turnover().agreed()) {
+        int voters = scenario.churn().maxVoters();
+        Snapshot initialSnapshot = BootstrapSnapshot.snapshot(initial, voters);
+        this.logProtocol = new SimulatedLogProtocol(scenario.churn().logProtocol());
+        this.metadataChecker =
+                new MetadataLogChecker(violations, initial, initialSnapshot.voters());
+        if (scenario.churn().hasMetadataLog()) {
             for (NodeId node : nodes) {
-                machine(node).keepAgreement(logs.disk(first, random));
+                machine(node).setMetadataLogDisk(logProtocol.createDisk(initialSnapshot, random));
             }
         }
     }
@@ -113,56 +115,59 @@ final class SimulatedCluster {
 
     /** Another machine, with empty disks, on which nothing runs yet. */
     Machine addMachine(NodeId id, int shards, SplittableRandom random) {
-        MembershipChurn turnover = scenario.turnover();
-        Clock clock = turnover.agreed() ? new Clock(turnover.drift(random)) : Clock.RIGHT;
+        MembershipChurn churn = scenario.churn();
+        ClockDrift clock =
+                churn.hasMetadataLog()
+                        ? new ClockDrift(churn.drawDriftPpm(random))
+                        : ClockDrift.NONE;
         Machine machine = new Machine(this, id, shards, random, clock);
         machines.put(id, machine);
         return machine;
     }
 
-    void happened(NodeId node, Event event) {
-        marks.merge(event, 1, Integer::sum);
-        schedule.note(node + " event", event.name());
-        narrator.happened(node, event);
-        findings.require(
+    void recordEvent(NodeId node, Event event) {
+        eventCounts.merge(event, 1, Integer::sum);
+        scheduler.trace(node + " event", event.name());
+        observer.onEvent(node, event);
+        violations.require(
                 event != Event.REPLICAS_DIVERGED,
                 Rule.NO_NODE_BREAKS,
                 "two replicas tell different truths");
-        findings.require(
-                event != Event.FOLDER_ROLLED_BACK || machine(node).mayBeAccused(),
+        violations.require(
+                event != Event.DATA_DIRECTORY_ROLLED_BACK || machine(node).canAppearRolledBack(),
                 Rule.NO_FALSE_ACCUSATION,
                 node + " takes its data directory for restored");
     }
 
-    void befell(CoverageEvent mishap) {
-        mishaps.add(mishap);
+    void recordCoverage(CoverageEvent event) {
+        coverageEvents.add(event);
     }
 
     /** A client has its answer. */
-    void answered(boolean failure) {
-        answered++;
-        failed += failure ? 1 : 0;
+    void recordResponse(boolean failure) {
+        responseCount++;
+        failureCount += failure ? 1 : 0;
     }
 
     /** How many requests were answered. */
-    int answered() {
-        return answered;
+    int responseCount() {
+        return responseCount;
     }
 
     /** How many of them failed. */
-    int failed() {
-        return failed;
+    int failureCount() {
+        return failureCount;
     }
 
     /** The listener hears of every node that gives a write its dot, at that moment. */
-    void onIssue(Consumer<NodeId> listener) {
-        onIssue.add(listener);
+    void addDotListener(Consumer<NodeId> listener) {
+        dotListeners.add(listener);
     }
 
     /** A node has given a write its dot, and stores this record. */
-    void issued(NodeId node, Key key, CoordinatedWrite write, StoredRecord record) {
-        history(key).issued(node, write, record, schedule.now());
-        onIssue.forEach(listener -> listener.accept(node));
+    void onDotIssued(NodeId node, Key key, CoordinatedWrite write, StoredRecord record) {
+        history(key).recordWrite(node, write, record, scheduler.now());
+        dotListeners.forEach(listener -> listener.accept(node));
     }
 
     /** The first n nodes of the key's preference list, or all that there are. */
@@ -191,76 +196,81 @@ final class SimulatedCluster {
     }
 
     /** All for whom a hint may be kept: those that have gone out of use, too. */
-    Set<NodeId> targets() {
+    Set<NodeId> nodesIncludingRetired() {
         return Collections.unmodifiableSet(machines.keySet());
     }
 
     /** The ring that reads go by, as far as the cluster has agreed. */
     Ring ring() {
-        return topology().reads();
+        return topology().readRing();
     }
 
     /** How many members hold partitions, by each of the rings in force. */
-    int minReplicas() {
+    int minPartitionOwnerCount() {
         Topology topology = topology();
-        int least = topology.reads().claimingMembers();
-        Ring also = topology.also();
-        return also == null ? least : Math.min(least, also.claimingMembers());
+        int readRingOwners = topology.readRing().nonStandbyCount();
+        Ring otherRing = topology.extraWriteRing();
+        return otherRing == null
+                ? readRingOwners
+                : Math.min(readRingOwners, otherRing.nonStandbyCount());
     }
 
     /**
      * How many copies clients ask for at most: where members come and go not all that there are, so
      * that not everybody holds everything.
      */
-    int maxCopies() {
-        int all = minReplicas();
-        return scenario.turnover().agreed() ? Math.min(MAX_COPIES, all) : all;
+    int maxReplicaCount() {
+        int owners = minPartitionOwnerCount();
+        return scenario.churn().hasMetadataLog()
+                ? Math.min(MAX_N_WITH_RING_CHANGES, owners)
+                : owners;
     }
 
     /** The rings that requests go by, as far as the cluster has agreed. */
     Topology topology() {
-        return chronicle.latest().membership().topology();
+        return metadataChecker.latestMetadata().membership().topology();
     }
 
     /** All that may hold the key by any ring in force. */
-    Set<NodeId> holders(Key key, int copies) {
-        Set<NodeId> holders = new TreeSet<>();
+    Set<NodeId> primariesInAnyRing(Key key, int replicaCount) {
+        Set<NodeId> currentPrimaries = new TreeSet<>();
         topology()
-                .writeLists(partitioner().of(key), copies)
-                .forEach(list -> holders.addAll(list.primaries()));
-        return holders;
+                .writePreferenceLists(partitioner().of(key), replicaCount)
+                .forEach(list -> currentPrimaries.addAll(list.primaries()));
+        return currentPrimaries;
     }
 
     /** Whether the machine is to hold the key's records of so many copies by each ring in force. */
-    boolean isToHold(Machine machine, Key key, int copies) {
-        return topology().writeLists(partitioner().of(key), copies).stream()
+    boolean isPrimaryInAllRings(Machine machine, Key key, int replicaCount) {
+        return topology().writePreferenceLists(partitioner().of(key), replicaCount).stream()
                 .allMatch(list -> list.isPrimary(machine.id()));
     }
 
     /** Whether most voters can vote, if there are any, whatever becomes of this one. */
-    boolean hasMajorityBut(Machine victim) {
-        return hasMajorityBut(List.of(victim));
+    boolean hasMajorityWithout(Machine victim) {
+        return hasMajorityWithout(List.of(victim));
     }
 
-    boolean hasMajorityBut(List<Machine> victims) {
-        if (!scenario.turnover().agreed()) {
+    boolean hasMajorityWithout(List<Machine> victims) {
+        if (!scenario.churn().hasMetadataLog()) {
             return true;
         }
-        SortedMap<NodeId, Long> voters = chronicle.voters().incarnations();
-        long left =
+        SortedMap<NodeId, Long> voters = metadataChecker.voters().incarnations();
+        long remainingVoters =
                 voters.entrySet().stream()
                         .filter(voter -> !victims.contains(machine(voter.getKey())))
-                        .filter(voter -> machine(voter.getKey()).mayVoteAs(voter.getValue()))
+                        .filter(voter -> machine(voter.getKey()).canVoteAs(voter.getValue()))
                         .count();
-        return 2 * left > voters.size();
+        return 2 * remainingVoters > voters.size();
     }
 
     /** Whether the node holds the key no more by any ring, and somebody who does has the write. */
-    boolean isHandedOver(Key key, NodeId node, Dot dot, int copies) {
-        Set<NodeId> holders = holders(key, copies);
-        return !holders.contains(node)
-                && holders.stream()
-                        .anyMatch(other -> machine(other).disks().owns(key, dot, copies));
+    boolean isHandedOver(Key key, NodeId node, Dot dot, int replicaCount) {
+        Set<NodeId> currentPrimaries = primariesInAnyRing(key, replicaCount);
+        return !currentPrimaries.contains(node)
+                && currentPrimaries.stream()
+                        .anyMatch(other ->
+                                machine(other).disks().hasWriteInRecord(key, dot, replicaCount));
     }
 
     Partitioner partitioner() {
@@ -268,13 +278,13 @@ final class SimulatedCluster {
     }
 
     /** Who lets machines in. */
-    JoinSimulator doorkeeper() {
-        return doorkeeper;
+    JoinSimulator joinSimulator() {
+        return joinSimulator;
     }
 
     /** What the cluster agrees on. */
-    MetadataLogChecker chronicle() {
-        return chronicle;
+    MetadataLogChecker metadataChecker() {
+        return metadataChecker;
     }
 
     /** The processes that run now. */
@@ -290,8 +300,8 @@ final class SimulatedCluster {
     }
 
     /** Those of them that clients may turn to: all but such as were given up. */
-    List<SimulatedProcess> servers() {
-        return processes().stream().filter(process -> !process.machine().isGivenUp()).toList();
+    List<SimulatedProcess> servingProcesses() {
+        return processes().stream().filter(process -> !process.machine().isDeclaredDead()).toList();
     }
 
     KeyHistory history(Key key) {
@@ -302,51 +312,51 @@ final class SimulatedCluster {
         return history;
     }
 
-    KeyGuarantees promises(Key key) {
-        KeyGuarantees made = promises.get(key);
-        if (made == null) {
+    KeyGuarantees guarantees(Key key) {
+        KeyGuarantees keyGuarantees = guarantees.get(key);
+        if (keyGuarantees == null) {
             throw new IllegalArgumentException("no client has business with " + key);
         }
-        return made;
+        return keyGuarantees;
     }
 
     Interceptor interceptor() {
         return interceptor;
     }
 
-    void intercept(Interceptor by) {
-        interceptor = by;
+    void setInterceptor(Interceptor newInterceptor) {
+        interceptor = newInterceptor;
     }
 
-    HintChecker keptHints() {
-        return keptHints;
+    HintChecker hintChecker() {
+        return hintChecker;
     }
 
     Scenario scenario() {
         return scenario;
     }
 
-    NodeObserver narrator() {
-        return narrator;
+    NodeObserver observer() {
+        return observer;
     }
 
-    TracedScheduler schedule() {
-        return schedule;
+    TracedScheduler scheduler() {
+        return scheduler;
     }
 
-    Violations findings() {
-        return findings;
+    Violations violations() {
+        return violations;
     }
 
-    private void setWeather(Scenario.NetworkFaults weather) {
-        network.setDelay(() -> scenario.pace().messageNanos(network.random(), weather));
-        network.setFaults(weather.dropped(), weather.doubled());
-        breakage = weather.broken();
+    private void setNetworkFaults(Scenario.NetworkFaults faults) {
+        network.setDelay(() -> scenario.latency().messageNanos(network.random(), faults));
+        network.setFaults(faults.dropRate(), faults.duplicateRate());
+        disconnectRate = faults.disconnectRate();
     }
 
     /** Draws whether a connection breaks after its next message. */
-    boolean breaksConnection() {
-        return network.random().nextDouble() < breakage;
+    boolean shouldBreakConnection() {
+        return network.random().nextDouble() < disconnectRate;
     }
 
     Network network() {
@@ -354,24 +364,24 @@ final class SimulatedCluster {
     }
 
     /** Whether the ring still has to change. */
-    boolean isChanging() {
-        return changing.getAsBoolean();
+    boolean hasPendingRingChanges() {
+        return ringChangesPending.getAsBoolean();
     }
 
     /** Whether clients go on, however many requests they have made. */
-    boolean hasWork() {
-        return !healing && (isChanging() || plotted.getAsBoolean());
+    boolean needsClientLoad() {
+        return !healing && (hasPendingRingChanges() || scriptPending.getAsBoolean());
     }
 
     /** All trouble is over, and so is all work. */
-    void heals() {
+    void beginHealing() {
         healing = true;
-        network.mend();
-        setWeather(Scenario.NetworkFaults.FAIR);
+        network.heal();
+        setNetworkFaults(Scenario.NetworkFaults.NONE);
     }
 
     /** All nodes take part in strong keys from now on. */
-    void beginStrongKeys() {
+    void enableStrongKeys() {
         hasStrongKeys = true;
         processes().forEach(SimulatedProcess::registerDisk);
     }
@@ -384,24 +394,24 @@ final class SimulatedCluster {
         return healing;
     }
 
-    void changesWhile(BooleanSupplier condition) {
-        changing = condition;
+    void setRingChangesPending(BooleanSupplier condition) {
+        ringChangesPending = condition;
     }
 
     /** As long as that is so, something is still to happen that a test has in mind. */
-    void plottedWhile(BooleanSupplier condition) {
-        plotted = condition;
+    void setScriptPending(BooleanSupplier condition) {
+        scriptPending = condition;
     }
 
-    Set<CoverageEvent> mishaps() {
-        return mishaps;
+    Set<CoverageEvent> coverageEvents() {
+        return coverageEvents;
     }
 
-    Map<Event, Integer> marks() {
-        return new EnumMap<>(marks);
+    Map<Event, Integer> eventCounts() {
+        return new EnumMap<>(eventCounts);
     }
 
-    SimulatedLogs logs() {
-        return logs;
+    SimulatedLogProtocol logProtocol() {
+        return logProtocol;
     }
 }

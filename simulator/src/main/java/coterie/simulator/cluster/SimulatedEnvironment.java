@@ -8,20 +8,20 @@ import java.util.SplittableRandom;
  */
 final class SimulatedEnvironment extends FakeEnvironment {
 
-    private final TracedScheduler schedule;
+    private final TracedScheduler scheduler;
     private final SimulatedProcess process;
     private final SimulatedMailbox mailbox;
 
     private final String timerName;
 
     SimulatedEnvironment(
-            TracedScheduler schedule,
+            TracedScheduler scheduler,
             SimulatedProcess process,
             SimulatedMailbox mailbox,
             SplittableRandom random,
             String name) {
-        super(schedule.time(), random, process::send);
-        this.schedule = schedule;
+        super(scheduler.time(), random, process::send);
+        this.scheduler = scheduler;
         this.process = process;
         this.mailbox = mailbox;
         this.timerName = name + " timer";
@@ -38,12 +38,14 @@ final class SimulatedEnvironment extends FakeEnvironment {
     }
 
     @Override
-    protected void schedule(long delayNanos, OneShot timer) {
-        if (process.sabotage().losesTimer(delayNanos)) {
+    protected void scheduleTimer(long delayNanos, OneShotTimer timer) {
+        if (process.faults().shouldDropTimer(delayNanos)) {
             return;
         }
-        schedule.after(
-                process.machine().clock().realNanos(process.sabotage().timerNanos(delayNanos)),
+        scheduler.after(
+                process.machine()
+                        .clock()
+                        .toRealNanos(process.faults().alterTimerDelayNanos(delayNanos)),
                 timerName,
                 () -> {
                     if (timer.isPending() && process.isAlive()) {

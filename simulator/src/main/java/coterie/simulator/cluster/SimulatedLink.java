@@ -30,10 +30,10 @@ final class SimulatedLink {
     private final SimulatedCluster cluster;
     private final SimulatedProcess owner;
     private final NodeId peer;
-    private final List<Packet> waiting = new ArrayList<>();
+    private final List<Packet> queuedPackets = new ArrayList<>();
     private State state = State.IDLE;
-    private @Nullable SimulatedProcess far;
-    private boolean saidUnreachable;
+    private @Nullable SimulatedProcess connectedProcess;
+    private boolean reportedDisconnect;
     private long retryNanos = SHORTEST_RETRY_NANOS;
 
     SimulatedLink(SimulatedCluster cluster, SimulatedProcess owner, NodeId peer) {
@@ -45,105 +45,112 @@ final class SimulatedLink {
     void send(Packet packet) {
         switch (state) {
             case IDLE -> {
-                waiting.add(packet);
+                queuedPackets.add(packet);
                 connect();
             }
-            case CONNECTING -> waiting.add(packet);
+            case CONNECTING -> queuedPackets.add(packet);
             case CONNECTED -> transmit(packet);
-            case WAITING -> lost(packet);
+            case WAITING -> reportLost(packet);
         }
     }
 
     private void connect() {
         state = State.CONNECTING;
         Network network = cluster.network();
-        boolean cut = network.isCut(owner.self(), peer) || network.isCut(peer, owner.self());
-        long delay = cut ? CONNECT_TIMEOUT_NANOS : 3 * network.delayNanos();
-        later(
+        boolean isPartitioned =
+                network.isBlocked(owner.self(), peer) || network.isBlocked(peer, owner.self());
+        long delay = isPartitioned ? CONNECT_TIMEOUT_NANOS : 3 * network.nextDelayNanos();
+        schedule(
                 delay,
                 "connect",
                 () -> {
-                    SimulatedProcess there = cluster.machine(peer).process();
-                    if (cut || there == null || !there.admits(owner.self())) {
-                        boolean turnedAway = !cut && there != null && there.isFormer(owner.self());
-                        lose();
-                        if (turnedAway) {
-                            owner.turnedAway(peer);
+                    SimulatedProcess peerProcess = cluster.machine(peer).process();
+                    if (isPartitioned
+                            || peerProcess == null
+                            || !peerProcess.acceptsPeer(owner.self())) {
+                        boolean rejectedAsFormerMember =
+                                !isPartitioned
+                                        && peerProcess != null
+                                        && peerProcess.isFormerMember(owner.self());
+                        disconnect();
+                        if (rejectedAsFormerMember) {
+                            owner.onRejectedAsFormerMember(peer);
                         }
                     } else {
-                        connected(there);
+                        onConnected(peerProcess);
                     }
                 });
     }
 
-    private void connected(SimulatedProcess there) {
+    private void onConnected(SimulatedProcess peerProcess) {
         state = State.CONNECTED;
-        far = there;
-        saidUnreachable = false;
+        connectedProcess = peerProcess;
+        reportedDisconnect = false;
         retryNanos = SHORTEST_RETRY_NANOS;
-        owner.node().peerListener().connected(peer);
-        there.hearsFrom(owner.self());
-        List<Packet> packets = List.copyOf(waiting);
-        waiting.clear();
+        owner.node().peerListener().onConnected(peer);
+        peerProcess.onPeerConnected(owner.self());
+        List<Packet> packets = List.copyOf(queuedPackets);
+        queuedPackets.clear();
         packets.forEach(this::transmit);
     }
 
     private void transmit(Packet packet) {
         Network network = cluster.network();
-        boolean lost = network.drops() || network.isCut(owner.self(), peer);
-        int copies = lost ? 0 : network.copies();
-        if (lost) {
-            lost(packet);
+        boolean isLost = network.shouldDropNext() || network.isBlocked(owner.self(), peer);
+        int copies = isLost ? 0 : network.nextDeliveryCount();
+        if (isLost) {
+            reportLost(packet);
         }
-        SimulatedProcess there = far;
+        SimulatedProcess peerProcess = connectedProcess;
         for (int copy = 0; copy < copies; copy++) {
-            boolean again = copy > 0;
-            cluster.schedule()
+            boolean isDuplicate = copy > 0;
+            cluster.scheduler()
                     .after(
-                            network.delayNanos(),
-                            name(packet.name()),
-                            () -> arrive(there, packet, again));
+                            network.nextDelayNanos(),
+                            taskName(packet.name()),
+                            () -> deliver(peerProcess, packet, isDuplicate));
         }
-        if (cluster.breaksConnection()) {
-            later(network.delayNanos(), "break", this::lose);
+        if (cluster.shouldBreakConnection()) {
+            schedule(network.nextDelayNanos(), "break", this::disconnect);
         }
     }
 
-    private void arrive(@Nullable SimulatedProcess there, Packet packet, boolean again) {
-        if (there == null
-                || !there.admits(owner.self())
-                || cluster.network().isCut(owner.self(), peer)) {
-            lost(packet);
+    private void deliver(
+            @Nullable SimulatedProcess peerProcess, Packet packet, boolean isDuplicate) {
+        if (peerProcess == null
+                || !peerProcess.acceptsPeer(owner.self())
+                || cluster.network().isBlocked(owner.self(), peer)) {
+            reportLost(packet);
             return;
         }
-        if (there.isAlive()) {
-            there.receive(owner.self(), packet, again);
+        if (peerProcess.isAlive()) {
+            peerProcess.receive(owner.self(), packet, isDuplicate);
         } else {
-            lost(packet);
-            resetBy(there);
+            reportLost(packet);
+            onPeerDeath(peerProcess);
         }
     }
 
     /** The process at the other end has died, and its machine says so, if it can be heard. */
-    void resetBy(SimulatedProcess dead) {
+    void onPeerDeath(SimulatedProcess deadProcess) {
         if (state == State.CONNECTED
-                && far == dead
-                && !cluster.network().isCut(peer, owner.self())) {
-            later(
-                    cluster.network().delayNanos(),
+                && connectedProcess == deadProcess
+                && !cluster.network().isBlocked(peer, owner.self())) {
+            schedule(
+                    cluster.network().nextDelayNanos(),
                     "reset",
                     () -> {
-                        if (far == dead) {
-                            lose();
+                        if (connectedProcess == deadProcess) {
+                            disconnect();
                         }
                     });
         }
     }
 
     /** The peer has shown that it is there. */
-    void signOfLife() {
+    void reconnectIfWaiting() {
         if (state == State.WAITING) {
-            if (owner.admits(peer)) {
+            if (owner.acceptsPeer(peer)) {
                 connect();
             } else {
                 state = State.IDLE;
@@ -152,31 +159,31 @@ final class SimulatedLink {
     }
 
     /** The connection breaks. */
-    void lose() {
+    void disconnect() {
         if (state == State.WAITING) {
             return;
         }
         state = State.WAITING;
-        far = null;
-        waiting.forEach(this::lost);
-        waiting.clear();
-        if (!saidUnreachable) {
-            saidUnreachable = true;
-            owner.node().peerListener().disconnected(peer);
+        connectedProcess = null;
+        queuedPackets.forEach(this::reportLost);
+        queuedPackets.clear();
+        if (!reportedDisconnect) {
+            reportedDisconnect = true;
+            owner.node().peerListener().onDisconnected(peer);
         }
         retryNanos = Math.min(2 * retryNanos, LONGEST_RETRY_NANOS);
-        later(retryNanos, "retry", this::signOfLife);
+        schedule(retryNanos, "retry", this::reconnectIfWaiting);
     }
 
-    private void lost(Packet packet) {
-        cluster.narrator().lost(owner.self(), peer, packet);
+    private void reportLost(Packet packet) {
+        cluster.observer().onLost(owner.self(), peer, packet);
     }
 
-    private void later(long delayNanos, String what, Runnable task) {
-        cluster.schedule()
+    private void schedule(long delayNanos, String action, Runnable task) {
+        cluster.scheduler()
                 .after(
                         delayNanos,
-                        name(what),
+                        taskName(action),
                         () -> {
                             if (owner.isAlive()) {
                                 task.run();
@@ -184,7 +191,7 @@ final class SimulatedLink {
                         });
     }
 
-    private String name(String what) {
-        return owner.self() + ">" + peer + " " + what;
+    private String taskName(String action) {
+        return owner.self() + ">" + peer + " " + action;
     }
 }

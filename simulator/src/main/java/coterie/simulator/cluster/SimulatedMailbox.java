@@ -6,22 +6,22 @@ import coterie.storage.Mailbox;
 /** A shard's mailbox in virtual time. It runs tasks one at a time, unless its process has died. */
 final class SimulatedMailbox implements Mailbox {
 
-    private final TracedScheduler schedule;
+    private final TracedScheduler scheduler;
     private final SimulatedProcess process;
     private final String name;
     private long busyUntilNanos;
     private long stalledUntilNanos;
 
-    SimulatedMailbox(TracedScheduler schedule, SimulatedProcess process, String name) {
-        this.schedule = schedule;
+    SimulatedMailbox(TracedScheduler scheduler, SimulatedProcess process, String name) {
+        this.scheduler = scheduler;
         this.process = process;
         this.name = name;
     }
 
     @Override
     public void post(Runnable task) {
-        busyUntilNanos = Math.max(busyUntilNanos, schedule.now());
-        schedule.after(busyUntilNanos - schedule.now(), name, () -> process.run(task));
+        busyUntilNanos = Math.max(busyUntilNanos, scheduler.now());
+        scheduler.after(busyUntilNanos - scheduler.now(), name, () -> process.runIfAlive(task));
     }
 
     NodeId node() {
@@ -30,7 +30,7 @@ final class SimulatedMailbox implements Mailbox {
 
     /** Does nothing for so long, as under a long garbage collection. */
     void stall(long nanos) {
-        busyUntilNanos = Math.max(busyUntilNanos, schedule.now()) + nanos;
+        busyUntilNanos = Math.max(busyUntilNanos, scheduler.now()) + nanos;
         stalledUntilNanos = busyUntilNanos;
     }
 

@@ -37,14 +37,14 @@ final class SimulatedMetadataLog implements MetadataLogListener {
         this.cluster = cluster;
         this.process = process;
         // A crash may have left a save on the disk that was never reported as durable.
-        DurableState found = cluster.logs().read(disk.found());
-        cluster.chronicle().saved(process.self(), found);
+        DurableState storedState = cluster.logProtocol().decode(disk.read());
+        cluster.metadataChecker().onSaved(process.self(), storedState);
         this.metadataLog =
                 new MetadataLog(
-                        cluster.logs(),
+                        cluster.logProtocol(),
                         process.self(),
-                        found,
-                        (state, durable) -> save(store, state, durable),
+                        storedState,
+                        (state, onDurable) -> save(store, state, onDurable),
                         environment,
                         this);
         this.state = Objects.requireNonNull(metadataLog.state());
@@ -72,43 +72,45 @@ final class SimulatedMetadataLog implements MetadataLogListener {
     }
 
     /** Whether connections with that node are opened and let in. */
-    boolean admits(NodeId node) {
+    boolean acceptsPeer(NodeId node) {
         return state.addresses().containsKey(node);
     }
 
-    boolean isFormer(NodeId node) {
-        return state.membership().former().contains(node);
+    boolean isFormerMember(NodeId node) {
+        return state.membership().formerMembers().contains(node);
     }
 
-    private void save(StateStore store, byte[] state, Runnable durable) {
+    private void save(StateStore store, byte[] state, Runnable onDurable) {
         store.save(
                 state,
                 () -> {
-                    cluster.chronicle().saved(process.self(), cluster.logs().read(state));
-                    durable.run();
+                    cluster.metadataChecker()
+                            .onSaved(process.self(), cluster.logProtocol().decode(state));
+                    onDurable.run();
                 });
     }
 
     @Override
-    public void agreed(ClusterMetadata agreed) {
-        Set<NodeId> before = new TreeSet<>(state.addresses().keySet());
-        state = agreed;
-        cluster.chronicle().published(process.self(), agreed);
-        process.sabotage().ofTheRing().agreed(agreed);
-        before.removeAll(agreed.addresses().keySet());
-        before.forEach(process::partFrom);
-        if (isFormer(process.self())) {
-            process.leave("it reads in the log that it is a member no more");
+    public void onMetadataChanged(ClusterMetadata metadata) {
+        Set<NodeId> removedPeers = new TreeSet<>(state.addresses().keySet());
+        state = metadata;
+        cluster.metadataChecker().onPublished(process.self(), metadata);
+        process.faults().ringFaults().onMetadata(metadata);
+        removedPeers.removeAll(metadata.addresses().keySet());
+        removedPeers.forEach(process::disconnectFrom);
+        if (isFormerMember(process.self())) {
+            process.retireAsFormerMember("it reads in the log that it is a member no more");
         }
     }
 
     @Override
-    public void happened(Enum<?> event) {
-        cluster.schedule().note(process.self() + " event", event.name());
+    public void recordEvent(Enum<?> event) {
+        cluster.scheduler().trace(process.self() + " event", event.name());
     }
 
     @Override
-    public void notUnderstood(String why) {
-        cluster.findings().broken(Rule.NO_NODE_BREAKS, process.self() + " understands not: " + why);
+    public void onUndecodable(String reason) {
+        cluster.violations()
+                .report(Rule.NO_NODE_BREAKS, process.self() + " understands not: " + reason);
     }
 }

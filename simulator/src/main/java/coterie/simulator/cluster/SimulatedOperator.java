@@ -25,237 +25,247 @@ final class SimulatedOperator {
     private static final int MAX_ATTEMPTS = 12;
 
     /** Of so many looks at a change in progress one leads to a cancellation. */
-    private static final int SHARE_OF_CANCELS = 80;
+    private static final int CANCEL_ONE_IN = 80;
 
     /** And one to another wish, which must not be granted. */
-    private static final int SHARE_OF_MORE = 20;
+    private static final int CONCURRENT_CHANGE_ONE_IN = 20;
 
     /** And one to other properties of a bucket, which may be had at any time. */
-    private static final int SHARE_OF_SETTINGS = 10;
+    private static final int BUCKET_CHANGE_ONE_IN = 10;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
-    private final RingChangeGenerator wishes;
-    private int left;
-    private @Nullable ChangeAttempt wish;
-    private final List<Machine> unheard = new ArrayList<>();
+    private final RingChangeGenerator generator;
+    private int remainingChanges;
+    private @Nullable ChangeAttempt currentAttempt;
+    private final List<Machine> unjoinedMachines = new ArrayList<>();
     private boolean stopped;
 
     SimulatedOperator(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
-        this.wishes = new RingChangeGenerator(cluster, random.split());
-        this.left = cluster.scenario().turnover().changes();
-        cluster.chronicle().onEpoch(this::letLateIn);
+        this.generator = new RingChangeGenerator(cluster, random.split());
+        this.remainingChanges = cluster.scenario().churn().ringChangeCount();
+        cluster.metadataChecker().addEpochListener(this::startLateJoiner);
     }
 
     /**
      * A ring change that the operator intends to make.
      *
-     * @param newcomer the machine that it adds, or null
-     * @param isDead whether it removes a machine that is out of use
+     * @param newMachine the machine that it adds, or null
+     * @param removesDeadMachine whether it removes a machine that is out of use
      */
-    record PlannedChange(RingChange change, @Nullable Machine newcomer, boolean isDead) {}
+    record PlannedChange(
+            RingChange change, @Nullable Machine newMachine, boolean removesDeadMachine) {}
 
     /** The progress of one requested change. */
     private static final class ChangeAttempt {
-        final PlannedChange wanted;
+        final PlannedChange planned;
         int attempts;
-        boolean asking;
-        boolean granted;
+        boolean inFlight;
+        boolean accepted;
 
-        ChangeAttempt(PlannedChange wanted) {
-            this.wanted = wanted;
+        ChangeAttempt(PlannedChange planned) {
+            this.planned = planned;
         }
     }
 
     void start() {
-        pause();
+        scheduleNextChange();
     }
 
     /** Begins no change any more; one that must be is brought to its end. */
     void stop() {
         stopped = true;
-        left = 0;
+        remainingChanges = 0;
     }
 
     /** Whether no change is wanted any more, and none in progress. */
     boolean isDone() {
-        return left == 0 && wish == null && isSettled();
+        return remainingChanges == 0 && currentAttempt == null && isRingStable();
     }
 
-    private boolean isSettled() {
-        return membership().undertaking() == null;
+    private boolean isRingStable() {
+        return membership().pendingChange() == null;
     }
 
     /** Wants this now, in place of whatever it would have wanted next. */
-    void want(PlannedChange wanted) {
-        wish = new ChangeAttempt(wanted);
-        look();
+    void request(PlannedChange planned) {
+        currentAttempt = new ChangeAttempt(planned);
+        poll();
     }
 
     private Membership membership() {
-        return cluster.chronicle().latest().membership();
+        return cluster.metadataChecker().latestMetadata().membership();
     }
 
-    private void pause() {
-        if (left > 0) {
-            long pause = random.nextLong(1, 2 * cluster.scenario().turnover().pauseNanos());
-            cluster.schedule().after(pause, "the operator", this::begin);
+    private void scheduleNextChange() {
+        if (remainingChanges > 0) {
+            long pause = random.nextLong(1, 2 * cluster.scenario().churn().pauseNanos());
+            cluster.scheduler().after(pause, "the operator", this::beginNextChange);
         }
     }
 
-    private void begin() {
-        if (left == 0) {
+    private void beginNextChange() {
+        if (remainingChanges == 0) {
             return;
         }
-        PlannedChange wanted = isSettled() ? wishes.draw(membership()) : null;
-        if (wanted == null) {
-            pause();
+        PlannedChange planned = isRingStable() ? generator.draw(membership()) : null;
+        if (planned == null) {
+            scheduleNextChange();
         } else {
-            left--;
-            want(wanted);
+            remainingChanges--;
+            request(planned);
         }
     }
 
-    private void look() {
-        ChangeAttempt mine = wish;
-        if (mine == null) {
+    private void poll() {
+        ChangeAttempt attempt = currentAttempt;
+        if (attempt == null) {
             return;
         }
-        admit(mine);
-        Membership now = membership();
-        boolean isMade = isMade(mine.wanted.change(), now);
-        PendingRingChange inProgress = now.undertaking();
+        tryJoinNewMachine(attempt);
+        Membership membership = membership();
+        boolean isApplied = isApplied(attempt.planned.change(), membership);
+        PendingRingChange inProgress = membership.pendingChange();
         if (inProgress != null) {
-            if (isInTheWay(inProgress, mine)) {
+            if (blocksRemoval(inProgress, attempt)) {
                 propose(new Command.Cancel(), _ -> {});
             }
-            meddle();
-        } else if (isMade || (mine.granted && !mine.wanted.isDead()) || isHopeless(mine)) {
-            wish = null;
-            givenUp(mine.wanted.newcomer());
-            wishes.over(mine.wanted);
-            pause();
+            maybeProposeConcurrentCommand();
+        } else if (isApplied
+                || (attempt.accepted && !attempt.planned.removesDeadMachine())
+                || shouldGiveUp(attempt)) {
+            currentAttempt = null;
+            rememberIfUnjoined(attempt.planned.newMachine());
+            generator.onChangeFinished(attempt.planned);
+            scheduleNextChange();
             return;
-        } else if (!mine.asking) {
-            wish =
-                    wishes.isVain(mine.wanted, now)
-                            ? new ChangeAttempt(wishes.again(mine.wanted))
-                            : mine;
-            ask(wish);
+        } else if (!attempt.inFlight) {
+            currentAttempt =
+                    generator.addsFormerMember(attempt.planned, membership)
+                            ? new ChangeAttempt(generator.withFreshMachine(attempt.planned))
+                            : attempt;
+            proposeChange(currentAttempt);
         }
-        cluster.schedule().after(POLL_NANOS, "the operator", this::look);
+        cluster.scheduler().after(POLL_NANOS, "the operator", this::poll);
     }
 
     /**
      * Another change was begun a moment before, which waits for the dead one to make replicas: it
      * can never end but by being cancelled.
      */
-    private static boolean isInTheWay(PendingRingChange inProgress, ChangeAttempt mine) {
-        return mine.wanted.isDead()
-                && !inProgress.change().equals(mine.wanted.change())
+    private static boolean blocksRemoval(PendingRingChange inProgress, ChangeAttempt attempt) {
+        return attempt.planned.removesDeadMachine()
+                && !inProgress.change().equals(attempt.planned.change())
                 && inProgress.step() == PendingRingChange.Step.BEGIN
                 && !inProgress.isCancelled();
     }
 
-    private boolean isHopeless(ChangeAttempt mine) {
-        return !mine.asking && !mine.wanted.isDead() && (stopped || mine.attempts >= MAX_ATTEMPTS);
+    private boolean shouldGiveUp(ChangeAttempt attempt) {
+        return !attempt.inFlight
+                && !attempt.planned.removesDeadMachine()
+                && (stopped || attempt.attempts >= MAX_ATTEMPTS);
     }
 
-    private static boolean isMade(RingChange change, Membership now) {
+    private static boolean isApplied(RingChange change, Membership membership) {
         return switch (change) {
             case RingChange.Leave _, RingChange.Remove _, RingChange.Replace _ ->
-                    now.former().containsAll(change.departing());
+                    membership.formerMembers().containsAll(change.departingMembers());
             case RingChange.Several several ->
-                    several.parts().stream().allMatch(part -> isMade(part, now));
+                    several.parts().stream().allMatch(part -> isApplied(part, membership));
             case RingChange.Join join ->
-                    now.former().contains(join.subject())
-                            || now.ring().member(join.subject()).isPresent();
+                    membership.formerMembers().contains(join.subject())
+                            || membership.ring().member(join.subject()).isPresent();
             case RingChange.Reshape reshape ->
-                    now.ring().member(reshape.subject()).map(reshape.member()::equals).orElse(true);
+                    membership
+                            .ring()
+                            .member(reshape.subject())
+                            .map(reshape.member()::equals)
+                            .orElse(true);
         };
     }
 
-    private void givenUp(@Nullable Machine newcomer) {
-        if (newcomer != null && newcomer.metadataLog() == null) {
-            unheard.add(newcomer);
+    private void rememberIfUnjoined(@Nullable Machine newMachine) {
+        if (newMachine != null && newMachine.metadataLogDisk() == null) {
+            unjoinedMachines.add(newMachine);
         }
     }
 
     /** A wish whose outcome nobody told was granted after all: its newcomer is waited for. */
-    private void letLateIn(Membership membership) {
-        PendingRingChange change = membership.undertaking();
+    private void startLateJoiner(Membership membership) {
+        PendingRingChange change = membership.pendingChange();
         if (change != null) {
-            unheard.stream()
-                    .filter(late -> late.id().equals(change.change().subject()))
+            unjoinedMachines.stream()
+                    .filter(machine -> machine.id().equals(change.change().subject()))
                     .findFirst()
-                    .ifPresent(late -> {
-                        unheard.remove(late);
-                        late.comeBack();
+                    .ifPresent(machine -> {
+                        unjoinedMachines.remove(machine);
+                        machine.reactivate();
                     });
         }
     }
 
     /** The newcomer is told, once whom it asked knows it for a member, and starts. */
-    private void admit(ChangeAttempt mine) {
-        Machine newcomer = mine.wanted.newcomer();
-        if (newcomer != null && newcomer.metadataLog() == null) {
-            cluster.doorkeeper().letIn(newcomer);
+    private void tryJoinNewMachine(ChangeAttempt attempt) {
+        Machine newMachine = attempt.planned.newMachine();
+        if (newMachine != null && newMachine.metadataLogDisk() == null) {
+            cluster.joinSimulator().tryJoin(newMachine);
         }
     }
 
-    private void ask(ChangeAttempt mine) {
-        mine.asking = true;
-        mine.attempts++;
-        Machine newcomer = mine.wanted.newcomer();
+    private void proposeChange(ChangeAttempt attempt) {
+        attempt.inFlight = true;
+        attempt.attempts++;
+        Machine newMachine = attempt.planned.newMachine();
         propose(
                 new Command.Begin(
-                        mine.wanted.change(),
-                        newcomer == null ? null : SimulatedCluster.address(newcomer.id())),
-                decision -> {
-                    mine.asking = false;
-                    mine.granted |= decision instanceof ProposalResult.Agreed;
+                        attempt.planned.change(),
+                        newMachine == null ? null : SimulatedCluster.address(newMachine.id())),
+                result -> {
+                    attempt.inFlight = false;
+                    attempt.accepted |= result instanceof ProposalResult.Committed;
                 });
     }
 
     /** Through any member that runs; whether it dies or answers, the listener hears of it. */
     private void propose(Command command, Consumer<ProposalResult> listener) {
-        List<SimulatedProcess> running = cluster.servers();
+        List<SimulatedProcess> running = cluster.servingProcesses();
         if (running.isEmpty()) {
-            listener.accept(new ProposalResult.NotAgreed("nobody runs"));
+            listener.accept(new ProposalResult.NotCommitted("nobody runs"));
             return;
         }
         SimulatedProcess process = running.get(random.nextInt(running.size()));
-        cluster.schedule().note("the operator asks " + process.self(), command.toString());
-        boolean[] heard = {false};
-        Consumer<ProposalResult> once =
-                decision -> {
-                    if (!heard[0]) {
-                        heard[0] = true;
-                        cluster.schedule().note("the operator hears", decision.toString());
-                        listener.accept(decision);
+        cluster.scheduler().trace("the operator asks " + process.self(), command.toString());
+        boolean[] completed = {false};
+        Consumer<ProposalResult> completeOnce =
+                result -> {
+                    if (!completed[0]) {
+                        completed[0] = true;
+                        cluster.scheduler().trace("the operator hears", result.toString());
+                        listener.accept(result);
                     }
                 };
-        process.onDeath(() -> once.accept(new ProposalResult.Unknown()));
-        process.node().propose(command, TIMEOUT_NANOS, once);
+        process.onDeath(() -> completeOnce.accept(new ProposalResult.Unknown()));
+        process.node().propose(command, TIMEOUT_NANOS, completeOnce);
     }
 
     /** While a change is in progress. */
-    private void meddle() {
-        if (stopped || cluster.scenario().turnover().changes() == 0) {
+    private void maybeProposeConcurrentCommand() {
+        if (stopped || cluster.scenario().churn().ringChangeCount() == 0) {
             return;
         }
-        if (random.nextInt(SHARE_OF_CANCELS) == 0) {
+        if (random.nextInt(CANCEL_ONE_IN) == 0) {
             propose(new Command.Cancel(), _ -> {});
-        } else if (random.nextInt(SHARE_OF_MORE) == 0) {
-            RingChange other = wishes.another(membership());
-            if (other != null) {
-                propose(new Command.Begin(other, null), _ -> {});
+        } else if (random.nextInt(CONCURRENT_CHANGE_ONE_IN) == 0) {
+            RingChange concurrentChange = generator.drawConcurrentChange(membership());
+            if (concurrentChange != null) {
+                propose(new Command.Begin(concurrentChange, null), _ -> {});
             }
         }
-        if (cluster.scenario().turnover().settings() && random.nextInt(SHARE_OF_SETTINGS) == 0) {
-            propose(wishes.settings(), _ -> {});
+        if (cluster.scenario().churn().changesBucketProperties()
+                && random.nextInt(BUCKET_CHANGE_ONE_IN) == 0) {
+            propose(generator.drawBucketChange(), _ -> {});
         }
     }
 }

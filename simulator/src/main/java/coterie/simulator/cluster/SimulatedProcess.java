@@ -5,7 +5,7 @@ import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RingSettings;
-import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.strong.rollback.RollbackInputs;
 import coterie.replication.testkit.Frames;
 import coterie.replication.transport.message.ConsensusMessage;
@@ -32,116 +32,128 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedProcess {
 
     private static final long PROBE_NANOS = 500 * Scenario.MILLIS;
-    private static final long OWN_MESSAGE_NANOS = 5_000;
+    private static final long LOOPBACK_DELAY_NANOS = 5_000;
 
     private final SimulatedCluster cluster;
     private final Machine machine;
     private long clockOriginNanos;
     private final Node node;
     private final List<SimulatedMailbox> mailboxes = new ArrayList<>();
-    private final List<ShardParts> parts = new ArrayList<>();
-    private final List<SimulatedShard> engines = new ArrayList<>();
+    private final List<ShardDependencies> shardDependencies = new ArrayList<>();
+    private final List<SimulatedShard> shards = new ArrayList<>();
     private final Map<NodeId, SimulatedLink> links = new TreeMap<>();
-    private final Set<ClientRequest> unanswered = new LinkedHashSet<>();
-    private final List<Runnable> mourners = new ArrayList<>();
-    private final FaultInjector sabotage;
-    private final RepairMessageFuzzer babble;
+    private final Set<ClientRequest> pendingRequests = new LinkedHashSet<>();
+    private final List<Runnable> deathListeners = new ArrayList<>();
+    private final FaultInjector faults;
+    private final RepairMessageFuzzer fuzzer;
     private final @Nullable SimulatedMetadataLog metadataLog;
-    private long babblesUntilNanos;
+    private long fuzzUntilNanos;
     private boolean alive = true;
 
     SimulatedProcess(SimulatedCluster cluster, Machine machine, SplittableRandom random) {
         this.cluster = cluster;
         this.machine = machine;
         this.clockOriginNanos = random.nextLong();
-        this.sabotage = new FaultInjector(cluster, this);
-        this.babble = new RepairMessageFuzzer(new SplittableRandom(clockOriginNanos));
-        for (int shard = 0; shard < machine.shards(); shard++) {
-            parts.add(parts(shard, random));
+        this.faults = new FaultInjector(cluster, this);
+        this.fuzzer = new RepairMessageFuzzer(new SplittableRandom(clockOriginNanos));
+        for (int shard = 0; shard < machine.shardCount(); shard++) {
+            shardDependencies.add(openShard(shard, random));
         }
         NodeSettings settings =
                 new NodeSettings(
-                        new SiblingLimits(cluster.scenario().siblings(), 10L << 20),
+                        new SiblingLimits(cluster.scenario().maxSiblings(), 10L << 20),
                         PROBE_NANOS,
-                        cluster.scenario().requestsInFlight(),
-                        NodeSettings.DEFAULT.heldBytes(),
-                        cluster.scenario().upkeep().hints(),
-                        cluster.scenario().upkeep().repair(),
-                        cluster.scenario().upkeep().budgetBytes(),
+                        cluster.scenario().maxRequestsInFlight(),
+                        NodeSettings.DEFAULT.maxRecordMemoryBytes(),
+                        cluster.scenario().repairConfig().hints(),
+                        cluster.scenario().repairConfig().repair(),
+                        cluster.scenario().repairConfig().budgetBytesPerSecond(),
                         new RingSettings(
-                                leaseNanos(), Math.max(3, cluster.scenario().turnover().voters())));
-        this.metadataLog = metadataLog(parts.getFirst(), random);
-        SimulatedMetadataLog part = metadataLog;
-        ClusterMetadata agreed =
-                part == null ? ClusterMetadata.initial(cluster.scenario().ring()) : part.state();
-        MetadataLog agreeing = part == null ? null : part.metadataLog();
+                                leaseNanos(), Math.max(3, cluster.scenario().churn().maxVoters())));
+        this.metadataLog = openMetadataLog(shardDependencies.getFirst(), random);
+        SimulatedMetadataLog simulatedLog = metadataLog;
+        ClusterMetadata metadata =
+                simulatedLog == null
+                        ? ClusterMetadata.initial(cluster.scenario().ring())
+                        : simulatedLog.state();
+        MetadataLog log = simulatedLog == null ? null : simulatedLog.metadataLog();
         this.node =
-                new Node(machine.id(), agreed, settings, parts, agreeing, memory(random.split()));
+                new Node(
+                        machine.id(),
+                        metadata,
+                        settings,
+                        shardDependencies,
+                        log,
+                        rollbackInputs(random.split()));
     }
 
-    private @Nullable SimulatedMetadataLog metadataLog(ShardParts first, SplittableRandom random) {
-        StateDisk disk = machine.metadataLog();
+    private @Nullable SimulatedMetadataLog openMetadataLog(
+            ShardDependencies firstShard, SplittableRandom random) {
+        StateDisk disk = machine.metadataLogDisk();
         return disk == null
                 ? null
                 : new SimulatedMetadataLog(
                         cluster,
                         this,
                         disk,
-                        store(disk, random.split(), "the log"),
-                        first.environment());
+                        newStateStore(disk, random.split(), "the log"),
+                        firstShard.environment());
     }
 
     /** In a quarter of the runs with random ring changes, each start configures another lease. */
     private long leaseNanos() {
         Scenario scenario = cluster.scenario();
-        long usual = scenario.turnover().leaseNanos();
-        boolean differs = scenario.turnover().changes() > 0 && scenario.seed() % 4 == 2;
-        return differs ? usual / 2 * (2 + Math.floorMod(clockOriginNanos, 4)) : usual;
+        long defaultNanos = scenario.churn().leaseNanos();
+        boolean variesPerStart = scenario.churn().ringChangeCount() > 0 && scenario.seed() % 4 == 2;
+        return variesPerStart
+                ? defaultNanos / 2 * (2 + Math.floorMod(clockOriginNanos, 4))
+                : defaultNanos;
     }
 
-    private SimulatedStore store(StateDisk disk, SplittableRandom random, String what) {
-        return new SimulatedStore(cluster, this, disk, mailboxes.getFirst(), random, what);
+    private SimulatedStore newStateStore(
+            StateDisk disk, SplittableRandom random, String description) {
+        return new SimulatedStore(cluster, this, disk, mailboxes.getFirst(), random, description);
     }
 
-    private RollbackInputs memory(SplittableRandom random) {
+    private RollbackInputs rollbackInputs(SplittableRandom random) {
         return new RollbackInputs(
                 random.nextLong(),
-                machine.storedLives(),
+                machine.storedRunHistory(),
                 machine.fileIdentity(),
-                store(machine.lives(), random, "its lives"));
+                newStateStore(machine.runHistoryDisk(), random, "its lives"));
     }
 
     void start() {
-        if (isFormer(self())) {
-            leave("it finds on its disk that it is a member no more");
+        if (isFormerMember(self())) {
+            retireAsFormerMember("it finds on its disk that it is a member no more");
         } else {
             if (cluster.hasStrongKeys()) {
                 registerDisk();
             }
-            run(node::start);
+            runIfAlive(node::start);
         }
     }
 
     /** Takes part in strong keys, as soon as the cluster knows of the machine's disk. */
     void registerDisk() {
-        SimulatedMetadataLog part = metadataLog;
-        if (part != null) {
-            run(() -> node.findDisk(part.registration()));
+        SimulatedMetadataLog simulatedLog = metadataLog;
+        if (simulatedLog != null) {
+            runIfAlive(() -> node.loadDiskId(simulatedLog.registration()));
         }
     }
 
-    private ShardParts parts(int shard, SplittableRandom random) {
+    private ShardDependencies openShard(int shard, SplittableRandom random) {
         String name = machine.id() + "." + shard;
-        SimulatedMailbox mailbox = new SimulatedMailbox(cluster.schedule(), this, name);
+        SimulatedMailbox mailbox = new SimulatedMailbox(cluster.scheduler(), this, name);
         mailboxes.add(mailbox);
         SimulatedEnvironment environment =
-                new SimulatedEnvironment(cluster.schedule(), this, mailbox, random.split(), name);
-        SimulatedShard engine = machine.open(shard, this, mailbox, random.split());
-        engines.add(engine);
+                new SimulatedEnvironment(cluster.scheduler(), this, mailbox, random.split(), name);
+        SimulatedShard openedShard = machine.openShard(shard, this, mailbox, random.split());
+        shards.add(openedShard);
         ObservedEngine observed =
-                new ObservedEngine(cluster, mailbox, engine.engine(), sabotage, random.split());
-        return new ShardParts(
-                mailbox, environment, observed, event -> cluster.happened(self(), event));
+                new ObservedEngine(cluster, mailbox, openedShard.engine(), faults, random.split());
+        return new ShardDependencies(
+                mailbox, environment, observed, event -> cluster.recordEvent(self(), event));
     }
 
     /**
@@ -150,27 +162,27 @@ final class SimulatedProcess {
      */
     // An error is caught as well: assertions are on.
     @SuppressWarnings("CatchingUnchecked")
-    void run(Runnable task) {
+    void runIfAlive(Runnable task) {
         if (!alive) {
             return;
         }
         try {
             task.run();
-        } catch (RuntimeException | AssertionError broken) {
-            StackTraceElement[] trace = broken.getStackTrace();
-            cluster.findings()
-                    .broken(
+        } catch (RuntimeException | AssertionError failure) {
+            StackTraceElement[] trace = failure.getStackTrace();
+            cluster.violations()
+                    .report(
                             Rule.NO_NODE_BREAKS,
                             self()
                                     + " threw "
-                                    + broken
+                                    + failure
                                     + (trace.length > 0 ? " at " + trace[0] : ""));
             machine.crash();
         }
     }
 
-    FaultInjector sabotage() {
-        return sabotage;
+    FaultInjector faults() {
+        return faults;
     }
 
     /** Encodes the message and hands it to the network. */
@@ -178,22 +190,26 @@ final class SimulatedProcess {
         if (!alive) {
             return;
         }
-        Message wanted = sabotage.ofTheRing().outgoing(to, sane(message));
-        Message faulty = wanted == null ? null : sabotage.outgoing(to, wanted);
-        Message said = faulty == null ? null : cluster.interceptor().outgoing(self(), to, faulty);
-        if (said == null) {
+        Message afterRingFaults = faults.ringFaults().alterOutgoing(to, maybeFuzz(message));
+        Message afterFaults =
+                afterRingFaults == null ? null : faults.alterOutgoing(to, afterRingFaults);
+        Message outgoing =
+                afterFaults == null
+                        ? null
+                        : cluster.interceptor().alterOutgoing(self(), to, afterFaults);
+        if (outgoing == null) {
             return;
         }
-        NodeId target = sabotage.target(to, message);
-        cluster.chronicle().sent(said);
-        Packet packet = encode(said);
-        cluster.narrator().sent(self(), target, packet);
-        if (!admits(target)) {
-            cluster.narrator().lost(self(), target, packet);
+        NodeId target = faults.alterRecipient(to, message);
+        cluster.metadataChecker().onSent(outgoing);
+        Packet packet = encode(outgoing);
+        cluster.observer().onSent(self(), target, packet);
+        if (!acceptsPeer(target)) {
+            cluster.observer().onLost(self(), target, packet);
         } else if (target.equals(self())) {
-            cluster.schedule()
+            cluster.scheduler()
                     .after(
-                            OWN_MESSAGE_NANOS,
+                            LOOPBACK_DELAY_NANOS,
                             self() + " itself",
                             () -> receive(target, packet, false));
         } else {
@@ -201,22 +217,22 @@ final class SimulatedProcess {
         }
     }
 
-    private Message sane(Message message) {
-        if (cluster.schedule().now() >= babblesUntilNanos) {
+    private Message maybeFuzz(Message message) {
+        if (cluster.scheduler().now() >= fuzzUntilNanos) {
             return message;
         }
-        Message said = babble.insteadOf(message);
-        if (!said.equals(message)) {
-            cluster.befell(
+        Message fuzzed = fuzzer.fuzz(message);
+        if (!fuzzed.equals(message)) {
+            cluster.recordCoverage(
                     message instanceof PeerRequest
-                            ? CoverageEvent.NONSENSE_ASKED
-                            : CoverageEvent.GARBAGE_ANSWERED);
+                            ? CoverageEvent.INVALID_REPAIR_REQUEST
+                            : CoverageEvent.INVALID_REPAIR_REPLY);
         }
-        return said;
+        return fuzzed;
     }
 
     private static Packet encode(Message message) {
-        if (!SimulatedLogs.hasCodec(message)) {
+        if (!SimulatedLogProtocol.hasCodec(message)) {
             return new Packet(
                     ((ConsensusMessage) message).message().getClass().getSimpleName(),
                     new byte[0],
@@ -226,50 +242,51 @@ final class SimulatedProcess {
     }
 
     /** A message has come. */
-    void receive(NodeId from, Packet packet, boolean again) {
+    void receive(NodeId from, Packet packet, boolean isDuplicate) {
         if (!alive) {
             return;
         }
-        cluster.schedule().note(from + ">" + self() + " " + packet.name(), packet.bytes());
+        cluster.scheduler().trace(from + ">" + self() + " " + packet.name(), packet.bytes());
 
         try {
-            if (packet.decode() instanceof MessageCodec.Known known) {
-                Message said = sabotage.ofTheRing().incoming(from, known.message());
-                Message heard = sabotage.incoming(said, again);
-                hear(sabotage.sender(from, heard), heard);
+            if (packet.decode() instanceof MessageCodec.KnownMessage known) {
+                Message afterRingFaults = faults.ringFaults().alterIncoming(from, known.message());
+                Message incoming = faults.alterIncoming(afterRingFaults, isDuplicate);
+                deliver(faults.alterSender(from, incoming), incoming);
                 return;
             }
         } catch (MalformedException malformed) {
-            cluster.findings()
-                    .broken(
+            cluster.violations()
+                    .report(
                             Rule.NO_NODE_BREAKS,
                             self() + " cannot read " + packet.name() + ": " + malformed);
             return;
         }
-        cluster.findings().broken(Rule.NO_NODE_BREAKS, self() + " does not know " + packet.name());
+        cluster.violations()
+                .report(Rule.NO_NODE_BREAKS, self() + " does not know " + packet.name());
     }
 
     /** Gives the node a message. */
-    void hear(NodeId from, Message message) {
-        run(() -> node.peerListener().received(from, message));
+    void deliver(NodeId from, Message message) {
+        runIfAlive(() -> node.peerListener().onMessage(from, message));
     }
 
     /** A peer has opened a connection to this process. */
-    void hearsFrom(NodeId peer) {
+    void onPeerConnected(NodeId peer) {
         if (alive) {
-            link(peer).signOfLife();
+            link(peer).reconnectIfWaiting();
         }
     }
 
     /** Ends this process, and whatever it was about. */
     void die() {
         alive = false;
-        engines.forEach(SimulatedShard::crash);
-        unanswered.clear();
-        mourners.forEach(mourner ->
-                cluster.schedule().after(OWN_MESSAGE_NANOS, self() + " is mourned", mourner));
+        shards.forEach(SimulatedShard::crash);
+        pendingRequests.clear();
+        deathListeners.forEach(listener ->
+                cluster.scheduler().after(LOOPBACK_DELAY_NANOS, self() + " is mourned", listener));
         for (SimulatedProcess other : cluster.processes()) {
-            other.link(self()).resetBy(this);
+            other.link(self()).onPeerDeath(this);
         }
     }
 
@@ -278,37 +295,38 @@ final class SimulatedProcess {
     }
 
     /** Whether it has connections with that node, as far as members are concerned. */
-    boolean admits(NodeId other) {
-        return metadataLog == null || metadataLog.admits(other);
+    boolean acceptsPeer(NodeId other) {
+        return metadataLog == null || metadataLog.acceptsPeer(other);
     }
 
     /** Whether it knows that the node was a member and is none any more. */
-    boolean isFormer(NodeId other) {
-        return metadataLog != null && metadataLog.isFormer(other);
+    boolean isFormerMember(NodeId other) {
+        return metadataLog != null && metadataLog.isFormerMember(other);
     }
 
     /** The node is no member any more: all connections with it are closed permanently. */
-    void partFrom(NodeId former) {
-        run(() -> node.peerListener().disconnected(former));
-        link(former).lose();
-        SimulatedProcess there = cluster.machine(former).process();
-        if (there != null) {
-            there.link(self()).lose();
+    void disconnectFrom(NodeId formerMember) {
+        runIfAlive(() -> node.peerListener().onDisconnected(formerMember));
+        link(formerMember).disconnect();
+        SimulatedProcess peerProcess = cluster.machine(formerMember).process();
+        if (peerProcess != null) {
+            peerProcess.link(self()).disconnect();
         }
     }
 
     /** A peer has said that this node is a member no more. */
-    void turnedAway(NodeId by) {
-        run(() -> node.peerListener().turnedAway(by, self() + " was a member"));
-        leave(by + " says that it is a member no more");
+    void onRejectedAsFormerMember(NodeId peer) {
+        runIfAlive(
+                () -> node.peerListener().onRejectedAsFormerMember(peer, self() + " was a member"));
+        retireAsFormerMember(peer + " says that it is a member no more");
     }
 
     /** It has no business in the cluster any more, and ends. */
-    void leave(String why) {
-        cluster.schedule().note(self() + " leaves", why);
-        cluster.schedule()
+    void retireAsFormerMember(String reason) {
+        cluster.scheduler().trace(self() + " leaves", reason);
+        cluster.scheduler()
                 .after(
-                        OWN_MESSAGE_NANOS,
+                        LOOPBACK_DELAY_NANOS,
                         self() + " has left",
                         () -> {
                             if (alive) {
@@ -319,7 +337,7 @@ final class SimulatedProcess {
 
     /** The task is run once this process has died. */
     void onDeath(Runnable task) {
-        mourners.add(task);
+        deathListeners.add(task);
     }
 
     /** Does nothing for so long in one of its shards. */
@@ -328,9 +346,9 @@ final class SimulatedProcess {
     }
 
     /** Makes no sense in exchanges for so long. */
-    void babble(long nanos) {
-        cluster.schedule().note("babble", self() + " " + nanos);
-        babblesUntilNanos = cluster.schedule().now() + nanos;
+    void fuzzRepairMessages(long nanos) {
+        cluster.scheduler().trace("babble", self() + " " + nanos);
+        fuzzUntilNanos = cluster.scheduler().now() + nanos;
     }
 
     /** When the last stall of any of its shards ends, or ended. */
@@ -362,31 +380,31 @@ final class SimulatedProcess {
         return node;
     }
 
-    List<ShardParts> shardParts() {
-        return parts;
+    List<ShardDependencies> shardDependencies() {
+        return shardDependencies;
     }
 
-    List<SimulatedShard> engines() {
-        return engines;
+    List<SimulatedShard> shards() {
+        return shards;
     }
 
     /** What clients have asked of this process and not heard of. */
-    Set<ClientRequest> unanswered() {
-        return unanswered;
+    Set<ClientRequest> pendingRequests() {
+        return pendingRequests;
     }
 
     /** The machine sleeps for so long, and whatever was due happens when it wakes. */
-    void sleep(long nanos) {
+    void suspend(long nanos) {
         for (SimulatedMailbox mailbox : mailboxes) {
             mailbox.stall(nanos);
         }
         if (cluster.scenario().fault() == PlantedFault.SLEEPS_THROUGH_LEASE) {
-            clockOriginNanos -= machine.clock().shownNanos(nanos);
+            clockOriginNanos -= machine.clock().toLocalNanos(nanos);
         }
     }
 
     /** By this process's monotonic clock, which began anywhere. */
     long clockNanos() {
-        return clockOriginNanos + machine.clock().shownNanos(cluster.schedule().now());
+        return clockOriginNanos + machine.clock().toLocalNanos(cluster.scheduler().now());
     }
 }

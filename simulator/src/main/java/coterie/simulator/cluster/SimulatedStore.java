@@ -11,10 +11,10 @@ final class SimulatedStore implements StateStore {
     private final StateDisk disk;
     private final SimulatedMailbox mailbox;
     private final SplittableRandom random;
-    private final String what;
+    private final String description;
 
     /**
-     * @param what it saves, for the trace
+     * @param description it saves, for the trace
      */
     SimulatedStore(
             SimulatedCluster cluster,
@@ -22,27 +22,29 @@ final class SimulatedStore implements StateStore {
             StateDisk disk,
             SimulatedMailbox mailbox,
             SplittableRandom random,
-            String what) {
+            String description) {
         this.cluster = cluster;
         this.process = process;
         this.disk = disk;
         this.mailbox = mailbox;
         this.random = random;
-        this.what = what;
+        this.description = description;
     }
 
     @Override
-    public void save(byte[] state, Runnable durable) {
-        disk.begin(state);
-        long nanos = cluster.scenario().pace().syncNanos(random) + process.machine().slowness(0);
-        cluster.schedule()
+    public void save(byte[] state, Runnable onDurable) {
+        disk.beginSave(state);
+        long nanos =
+                cluster.scenario().latency().syncNanos(random)
+                        + process.machine().extraSyncNanos(0);
+        cluster.scheduler()
                 .after(
                         nanos,
-                        process.self() + " saves " + what,
+                        process.self() + " saves " + description,
                         () -> {
                             if (process.isAlive()) {
-                                disk.end();
-                                mailbox.post(durable);
+                                disk.completeSave();
+                                mailbox.post(onDurable);
                             }
                         });
     }

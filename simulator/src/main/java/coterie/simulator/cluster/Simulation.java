@@ -23,31 +23,30 @@ public final class Simulation {
     private static final long MAX_EVENTS = 3_000_000;
 
     /** So many more for each change of the ring: twice what some take. */
-    private static final long MAX_EVENTS_A_CHANGE = 120_000;
+    private static final long MAX_EVENTS_PER_CHANGE = 120_000;
 
     /** A node is ready after so long at the most, though it be unsure of what it knows. */
-    private static final long READY_NANOS = 5_000 * Scenario.MILLIS;
+    private static final long READY_TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
 
     /** In all the trouble changes may not come to their end; so long is each waited for. */
-    private static final long LONGEST_CHANGE_NANOS = 30_000 * Scenario.MILLIS;
+    private static final long CHANGE_TIMEOUT_NANOS = 30_000 * Scenario.MILLIS;
 
-    private static final long TURN_NANOS = 100 * Scenario.MILLIS;
+    private static final long STEP_NANOS = 100 * Scenario.MILLIS;
 
     private final TraceHash trace;
-    private final TracedScheduler schedule;
+    private final TracedScheduler scheduler;
     private final SimulatedCluster cluster;
     private final Nemesis nemesis;
     private final SimulatedOperator operator;
-    private final SplittableRandom directing;
+    private final SplittableRandom scriptRandom;
     private final HealingPhase healing;
     private final List<SimulatedClient> clients = new ArrayList<>();
 
-    private Simulation(Scenario scenario, TraceListener witness) {
+    private Simulation(Scenario scenario, TraceListener listener) {
         SplittableRandom random = new SplittableRandom(scenario.seed() ^ 0x5117_C0DEL);
-        this.trace = new TraceHash(witness);
-        this.schedule = new TracedScheduler(trace);
-        this.cluster =
-                new SimulatedCluster(scenario, schedule, random.split(), NodeObserver.SILENT);
+        this.trace = new TraceHash(listener);
+        this.scheduler = new TracedScheduler(trace);
+        this.cluster = new SimulatedCluster(scenario, scheduler, random.split(), NodeObserver.NONE);
         this.nemesis = new Nemesis(cluster, random.split());
         this.healing = new HealingPhase(cluster, random.split());
         for (int i = 0; i < scenario.clients(); i++) {
@@ -55,8 +54,8 @@ public final class Simulation {
             clients.add(new SimulatedClient(cluster, random.split(), "c" + i, requests));
         }
         this.operator = new SimulatedOperator(cluster, random.split());
-        cluster.changesWhile(() -> !operator.isDone());
-        this.directing = random.split();
+        cluster.setRingChangesPending(() -> !operator.isDone());
+        this.scriptRandom = random.split();
     }
 
     /**
@@ -65,32 +64,32 @@ public final class Simulation {
      * @param scenario the run's parameters
      * @param traceHash the fingerprint of all events, which is the same whenever the scenario is
      *     run
-     * @param events the number of events
-     * @param answered how many requests got a response
-     * @param failed how many of them failed
+     * @param tracedEventCount the number of events
+     * @param responseCount how many requests got a response
+     * @param failureCount how many of them failed
      * @param violations the rule violations in order of occurrence; empty if the run passed
-     * @param marks how often each event was seen
-     * @param mishaps the rare failures that occurred
+     * @param eventCounts how often each event was seen
+     * @param coverageEvents the rare failures that occurred
      * @param membership the final members
      */
     public record Result(
             Scenario scenario,
             long traceHash,
-            long events,
-            int answered,
-            int failed,
+            long tracedEventCount,
+            int responseCount,
+            int failureCount,
             List<Violation> violations,
-            Map<Event, Integer> marks,
-            Set<CoverageEvent> mishaps,
+            Map<Event, Integer> eventCounts,
+            Set<CoverageEvent> coverageEvents,
             Membership membership) {
 
         /** Whether the run broke this rule. */
-        public boolean broke(Rule rule) {
+        public boolean violated(Rule rule) {
             return violations.stream().anyMatch(violation -> violation.rule() == rule);
         }
 
         /** How many rules the run broke. */
-        public long rulesBroken() {
+        public long violatedRuleCount() {
             return violations.stream().map(Violation::rule).distinct().count();
         }
     }
@@ -101,33 +100,34 @@ public final class Simulation {
     }
 
     /** Runs the scenario and tells of everything that happens. */
-    public static Result run(Scenario scenario, TraceListener witness) {
-        return new Simulation(scenario, witness).run(_ -> {}, true);
+    public static Result run(Scenario scenario, TraceListener listener) {
+        return new Simulation(scenario, listener).run(_ -> {}, true);
     }
 
     /** Runs the scenario, in which happens what the plot has its director do. */
-    static Result run(Scenario scenario, TraceListener witness, Consumer<RingChangeScript> plot) {
-        return new Simulation(scenario, witness).run(plot, true);
+    static Result run(
+            Scenario scenario, TraceListener listener, Consumer<RingChangeScript> scriptSetup) {
+        return new Simulation(scenario, listener).run(scriptSetup, true);
     }
 
     /** The same until the trouble ends, for a plot that judges the healing by itself. */
     static Result runUntilHealing(
-            Scenario scenario, TraceListener witness, Consumer<RingChangeScript> plot) {
-        return new Simulation(scenario, witness).run(plot, false);
+            Scenario scenario, TraceListener listener, Consumer<RingChangeScript> scriptSetup) {
+        return new Simulation(scenario, listener).run(scriptSetup, false);
     }
 
-    private Result run(Consumer<RingChangeScript> plot, boolean awaitsHealing) {
+    private Result run(Consumer<RingChangeScript> scriptSetup, boolean awaitsHealing) {
         cluster.machines().forEach(Machine::start);
-        runWhile(() -> schedule.now() < READY_NANOS && !isVerified());
+        runWhile(() -> scheduler.now() < READY_TIMEOUT_NANOS && !areAllNodesVerified());
         clients.forEach(SimulatedClient::start);
         nemesis.start();
         operator.start();
-        RingChangeScript director = new RingChangeScript(cluster, operator, directing);
-        cluster.plottedWhile(director::isBusy);
-        plot.accept(director);
-        int changes = Math.max(1, changes());
-        long changesEnd = schedule.now() + LONGEST_CHANGE_NANOS * changes;
-        runWhile(() -> isAtWork(changesEnd) || director.isBusy());
+        RingChangeScript script = new RingChangeScript(cluster, operator, scriptRandom);
+        cluster.setScriptPending(script::hasPendingTasks);
+        scriptSetup.accept(script);
+        int changes = Math.max(1, ringChangeCount());
+        long changesDeadlineNanos = scheduler.now() + CHANGE_TIMEOUT_NANOS * changes;
+        runWhile(() -> isWorkloadRunning(changesDeadlineNanos) || script.hasPendingTasks());
         nemesis.stop();
         operator.stop();
         healing.start();
@@ -135,36 +135,37 @@ public final class Simulation {
         return new Result(
                 cluster.scenario(),
                 trace.hash(),
-                trace.length(),
-                cluster.answered(),
-                cluster.failed(),
-                cluster.findings().violations(),
-                cluster.marks(),
-                cluster.mishaps(),
-                cluster.chronicle().latest().membership());
+                trace.eventCount(),
+                cluster.responseCount(),
+                cluster.failureCount(),
+                cluster.violations().toList(),
+                cluster.eventCounts(),
+                cluster.coverageEvents(),
+                cluster.metadataChecker().latestMetadata().membership());
     }
 
-    private int changes() {
-        return cluster.scenario().turnover().changes();
+    private int ringChangeCount() {
+        return cluster.scenario().churn().ringChangeCount();
     }
 
-    private boolean isAtWork(long changesEnd) {
+    private boolean isWorkloadRunning(long changesDeadlineNanos) {
         return clients.stream().anyMatch(client -> !client.isDone())
-                || (!operator.isDone() && schedule.now() < changesEnd);
+                || (!operator.isDone() && scheduler.now() < changesDeadlineNanos);
     }
 
-    private boolean isVerified() {
+    private boolean areAllNodesVerified() {
         return cluster.processes().stream().allMatch(process -> process.node().isVerified());
     }
 
     private void runWhile(BooleanSupplier condition) {
-        long most = MAX_EVENTS + changes() * MAX_EVENTS_A_CHANGE;
-        long until = schedule.now();
+        long maxEvents = MAX_EVENTS + ringChangeCount() * MAX_EVENTS_PER_CHANGE;
+        long stepEndNanos = scheduler.now();
         while (condition.getAsBoolean()) {
-            until += TURN_NANOS;
-            while (schedule.step(until)) {
-                if (trace.length() > most) {
-                    cluster.findings().broken(Rule.ANSWERED_ONCE, "the run does not come to rest");
+            stepEndNanos += STEP_NANOS;
+            while (scheduler.step(stepEndNanos)) {
+                if (trace.eventCount() > maxEvents) {
+                    cluster.violations()
+                            .report(Rule.ANSWERED_ONCE, "the run does not come to rest");
                     return;
                 }
             }

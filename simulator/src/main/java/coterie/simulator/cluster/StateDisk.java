@@ -9,42 +9,42 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateDisk {
 
-    private byte[] saved;
-    private byte @Nullable [] saving;
+    private byte[] savedState;
+    private byte @Nullable [] pendingState;
 
     /**
-     * @param first what is on the disk before the first save
+     * @param initialState what is on the disk before the first save
      */
-    StateDisk(byte[] first) {
-        this.saved = first;
+    StateDisk(byte[] initialState) {
+        this.savedState = initialState;
     }
 
     /** What it holds. */
-    byte[] found() {
-        return saved;
+    byte[] read() {
+        return savedState;
     }
 
     /** A save has begun. */
-    void begin(byte[] state) {
-        saving = state;
+    void beginSave(byte[] state) {
+        pendingState = state;
     }
 
     /** It has ended, and is durable. */
-    void end() {
-        byte[] ended = saving;
-        if (ended == null) {
+    void completeSave() {
+        byte[] state = pendingState;
+        if (state == null) {
             throw new IllegalStateException("no save is under way");
         }
-        saved = ended;
-        saving = null;
+        savedState = state;
+        pendingState = null;
     }
 
     /** The process has died, perhaps in the middle of a save. */
     void crash(SplittableRandom random) {
-        byte[] halfway = saving;
-        if (halfway != null && random.nextBoolean()) {
-            saved = halfway;
+        byte[] state = pendingState;
+        if (state != null && random.nextBoolean()) {
+            savedState = state;
         }
-        saving = null;
+        pendingState = null;
     }
 }

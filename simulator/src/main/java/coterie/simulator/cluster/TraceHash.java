@@ -6,38 +6,38 @@ package coterie.simulator.cluster;
  */
 final class TraceHash {
 
-    private static final long GOLDEN = 0x9E37_79B9_7F4A_7C15L;
+    private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
 
-    private final TraceListener witness;
-    private long hash = GOLDEN;
-    private long length;
+    private final TraceListener listener;
+    private long hash = GOLDEN_RATIO;
+    private long eventCount;
 
-    TraceHash(TraceListener witness) {
-        this.witness = witness;
+    TraceHash(TraceListener listener) {
+        this.listener = listener;
     }
 
     /** Something has happened, at this time. */
-    void note(long nanos, String what, String details) {
+    void record(long nanos, String event, String details) {
         mix(nanos);
-        mix(what.hashCode());
+        mix(event.hashCode());
         mix(details.hashCode());
-        length++;
-        witness.saw(nanos, what, details);
+        eventCount++;
+        listener.onEvent(nanos, event, details);
     }
 
     /** Something has happened with these bytes. */
-    void note(long nanos, String what, byte[] bytes) {
+    void record(long nanos, String event, byte[] bytes) {
         long sum = bytes.length;
         for (byte b : bytes) {
             sum = 31 * sum + b;
         }
         mix(sum);
-        note(nanos, what, bytes.length + " bytes");
+        record(nanos, event, bytes.length + " bytes");
     }
 
     // The finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014) spreads each bit over all.
     private void mix(long value) {
-        long z = hash * 31 + value + GOLDEN;
+        long z = hash * 31 + value + GOLDEN_RATIO;
         z = (z ^ (z >>> 30)) * 0xBF58_476D_1CE4_E5B9L;
         z = (z ^ (z >>> 27)) * 0x94D0_49BB_1331_11EBL;
         hash = z ^ (z >>> 31);
@@ -48,7 +48,7 @@ final class TraceHash {
     }
 
     /** How many things have happened. */
-    long length() {
-        return length;
+    long eventCount() {
+        return eventCount;
     }
 }

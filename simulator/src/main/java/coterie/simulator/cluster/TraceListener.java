@@ -8,8 +8,8 @@ public interface TraceListener {
      * Something happens.
      *
      * @param nanos when, since the run began
-     * @param what in a word or two
+     * @param event in a word or two
      * @param details with what, empty where there is nothing to say
      */
-    void saw(long nanos, String what, String details);
+    void onEvent(long nanos, String event, String details);
 }

@@ -13,11 +13,11 @@ final class TracedScheduler {
     }
 
     /** Plans a task. */
-    void after(long delayNanos, String what, Runnable task) {
-        time.later(
+    void after(long delayNanos, String name, Runnable task) {
+        time.schedule(
                 delayNanos,
                 () -> {
-                    note(what, "");
+                    trace(name, "");
                     task.run();
                 });
     }
@@ -40,11 +40,11 @@ final class TracedScheduler {
     }
 
     /** Records something that happens now. */
-    void note(String what, String details) {
-        trace.note(now(), what, details);
+    void trace(String name, String details) {
+        trace.record(now(), name, details);
     }
 
-    void note(String what, byte[] details) {
-        trace.note(now(), what, details);
+    void trace(String name, byte[] details) {
+        trace.record(now(), name, details);
     }
 }

@@ -7,12 +7,12 @@ import java.util.Locale;
  *
  * @param rule the violated rule
  * @param atNanos when, in nanoseconds since the run began
- * @param what a description, with the offending values
+ * @param description a description, with the offending values
  */
-public record Violation(Rule rule, long atNanos, String what) {
+public record Violation(Rule rule, long atNanos, String description) {
 
     @Override
     public String toString() {
-        return String.format(Locale.ROOT, "%s at %.6f s: %s", rule, atNanos / 1e9, what);
+        return String.format(Locale.ROOT, "%s at %.6f s: %s", rule, atNanos / 1e9, description);
     }
 }

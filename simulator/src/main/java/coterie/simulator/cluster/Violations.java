@@ -9,28 +9,29 @@ final class Violations {
     /** Enough to see what is wrong; what comes later mostly follows from the first. */
     private static final int MAX_KEPT = 40;
 
-    private final TracedScheduler schedule;
+    private final TracedScheduler scheduler;
     private final List<Violation> violations = new ArrayList<>();
 
-    Violations(TracedScheduler schedule) {
-        this.schedule = schedule;
+    Violations(TracedScheduler scheduler) {
+        this.scheduler = scheduler;
     }
 
-    void broken(Rule rule, String what) {
-        schedule.note("broken " + rule, what);
-        boolean first = violations.stream().noneMatch(violation -> violation.rule() == rule);
-        if (first || violations.size() < MAX_KEPT) {
-            violations.add(new Violation(rule, schedule.now(), what));
+    void report(Rule rule, String description) {
+        scheduler.trace("broken " + rule, description);
+        boolean isFirstForRule =
+                violations.stream().noneMatch(violation -> violation.rule() == rule);
+        if (isFirstForRule || violations.size() < MAX_KEPT) {
+            violations.add(new Violation(rule, scheduler.now(), description));
         }
     }
 
-    void require(boolean holds, Rule rule, String what) {
-        if (!holds) {
-            broken(rule, what);
+    void require(boolean condition, Rule rule, String description) {
+        if (!condition) {
+            report(rule, description);
         }
     }
 
-    List<Violation> violations() {
+    List<Violation> toList() {
         return List.copyOf(violations);
     }
 }

@@ -13,25 +13,25 @@ import org.jspecify.annotations.Nullable;
  * @param index its position among its key's writes, in the order in which their dots were issued
  * @param dot its identity in the cluster
  * @param value what was written
- * @param seen the context that the client sent
+ * @param context the context that the client sent
  * @param coordinator the node that issued the dot
  * @param atNanos when the dot was issued
  * @param superseded the indices of the writes that the client's context covered or, without a
  *     context, that the coordinator held
- * @param past the indices of all writes that it superseded, directly or transitively
+ * @param causalPast the indices of all writes that it superseded, directly or transitively
  */
 record Write(
         int index,
         Dot dot,
         Value value,
-        @Nullable CausalContext seen,
+        @Nullable CausalContext context,
         NodeId coordinator,
         long atNanos,
         BitSet superseded,
-        BitSet past) {
+        BitSet causalPast) {
 
     @Override
     public String toString() {
-        return "#" + index + " " + NamedValues.name(value) + " (" + dot + ")";
+        return "#" + index + " " + NamedValues.nameOf(value) + " (" + dot + ")";
     }
 }

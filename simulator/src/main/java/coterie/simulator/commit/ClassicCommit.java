@@ -1,6 +1,6 @@
 package coterie.simulator.commit;
 
-import coterie.simulator.commit.CommitDemo.PartOutcome;
+import coterie.simulator.commit.CommitDemo.ParticipantOutcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -27,48 +27,48 @@ final class ClassicCommit {
         ABORTED
     }
 
-    private final CommitDemo play;
+    private final CommitDemo demo;
     private final boolean hasThreePhases;
     private final Map<String, Stage> stages = new TreeMap<>();
     private final Queue<Runnable> network = new ArrayDeque<>();
-    private int acknowledged;
+    private int ackCount;
 
-    ClassicCommit(CommitDemo play, boolean hasThreePhases) {
-        this.play = play;
+    ClassicCommit(CommitDemo demo, boolean hasThreePhases) {
+        this.demo = demo;
         this.hasThreePhases = hasThreePhases;
     }
 
     /** How the nodes stand in the end; a dead one counts if it had decided. */
-    List<PartOutcome> run() {
+    List<ParticipantOutcome> run() {
         CommitDemo.NODES.forEach(node -> stages.put(node, Stage.IDLE));
-        lead(Stage.PREPARED, "locks its key, and asks the others to prepare");
+        beginPhase(Stage.PREPARED, "locks its key, and asks the others to prepare");
         while (!network.isEmpty()) {
             network.remove().run();
         }
-        List<PartOutcome> fates = new ArrayList<>();
+        List<ParticipantOutcome> outcomes = new ArrayList<>();
         for (String node : CommitDemo.NODES) {
             if (stages.get(node) == Stage.COMMITTED) {
-                fates.add(PartOutcome.COMMITTED);
-            } else if (play.isAlive(node)) {
-                fates.add(timeOut(node));
+                outcomes.add(ParticipantOutcome.COMMITTED);
+            } else if (demo.isAlive(node)) {
+                outcomes.add(timeOut(node));
             }
         }
-        return fates;
+        return outcomes;
     }
 
-    private void send(String from, String to, String what, Runnable arrival) {
+    private void send(String from, String to, String message, Runnable onArrival) {
         network.add(() -> {
-            play.message(from, to, what);
-            if (play.reaches(from, to)) {
-                arrival.run();
+            demo.recordMessage(from, to, message);
+            if (demo.canReach(from, to)) {
+                onArrival.run();
             }
         });
     }
 
-    private void lead(Stage stage, String words) {
-        acknowledged = 1;
+    private void beginPhase(Stage stage, String stepDescription) {
+        ackCount = 1;
         stages.put(COORDINATOR, stage);
-        play.tell(COORDINATOR, words);
+        demo.recordStep(COORDINATOR, stepDescription);
         for (String node : CommitDemo.NODES.subList(1, CommitDemo.NODES.size())) {
             send(
                     COORDINATOR,
@@ -76,71 +76,72 @@ final class ClassicCommit {
                     stage == Stage.PREPARED
                             ? "Prepare"
                             : stage == Stage.COMMITTED ? "Commit" : "PreCommit",
-                    () -> follow(node, stage));
+                    () -> onPhaseRequest(node, stage));
         }
     }
 
-    private void follow(String node, Stage stage) {
+    private void onPhaseRequest(String node, Stage stage) {
         stages.put(node, stage);
-        play.tell(
+        demo.recordStep(
                 node,
                 switch (stage) {
                     case PREPARED -> "locks its key, and votes yes";
                     case PRE_COMMITTED -> "pre-commits";
                     default -> "commits";
                 });
-        send(node, COORDINATOR, stage == Stage.PREPARED ? "Yes" : "Ack", () -> acknowledge(stage));
+        send(node, COORDINATOR, stage == Stage.PREPARED ? "Yes" : "Ack", () -> onAck(stage));
     }
 
-    private void acknowledge(Stage stage) {
-        if (++acknowledged < CommitDemo.NODES.size() || stage == Stage.COMMITTED) {
+    private void onAck(Stage stage) {
+        if (++ackCount < CommitDemo.NODES.size() || stage == Stage.COMMITTED) {
             return;
         }
         if (stage == Stage.PRE_COMMITTED) {
-            lead(Stage.COMMITTED, "knows that all have pre-committed, and commits");
+            beginPhase(Stage.COMMITTED, "knows that all have pre-committed, and commits");
         } else if (hasThreePhases) {
-            lead(Stage.PRE_COMMITTED, "has all votes, and pre-commits");
+            beginPhase(Stage.PRE_COMMITTED, "has all votes, and pre-commits");
         } else {
-            lead(Stage.COMMITTED, "has all votes, and commits");
+            beginPhase(Stage.COMMITTED, "has all votes, and commits");
         }
-        play.votesAreIn();
+        demo.onAllVotesReceived();
     }
 
-    private PartOutcome timeOut(String node) {
-        Set<Stage> known = EnumSet.noneOf(Stage.class);
+    private ParticipantOutcome timeOut(String node) {
+        Set<Stage> reachableStages = EnumSet.noneOf(Stage.class);
         stages.forEach((other, stage) -> {
-            if (play.reaches(node, other)) {
-                known.add(stage);
+            if (demo.canReach(node, other)) {
+                reachableStages.add(stage);
             }
         });
-        if (known.contains(Stage.COMMITTED)) {
-            return decide(node, PartOutcome.COMMITTED, "another has committed");
+        if (reachableStages.contains(Stage.COMMITTED)) {
+            return decide(node, ParticipantOutcome.COMMITTED, "another has committed");
         }
-        if (known.contains(Stage.ABORTED)) {
-            return decide(node, PartOutcome.ABORTED, "another has aborted");
+        if (reachableStages.contains(Stage.ABORTED)) {
+            return decide(node, ParticipantOutcome.ABORTED, "another has aborted");
         }
-        if (known.contains(Stage.PRE_COMMITTED)) {
-            return decide(node, PartOutcome.COMMITTED, "a pre-commit shows that all voted yes");
+        if (reachableStages.contains(Stage.PRE_COMMITTED)) {
+            return decide(
+                    node, ParticipantOutcome.COMMITTED, "a pre-commit shows that all voted yes");
         }
-        if (known.contains(Stage.IDLE) || node.equals(COORDINATOR)) {
-            return decide(node, PartOutcome.ABORTED, "a vote is missing");
+        if (reachableStages.contains(Stage.IDLE) || node.equals(COORDINATOR)) {
+            return decide(node, ParticipantOutcome.ABORTED, "a vote is missing");
         }
         if (hasThreePhases) {
-            return decide(node, PartOutcome.ABORTED, "nobody in reach has pre-committed");
+            return decide(node, ParticipantOutcome.ABORTED, "nobody in reach has pre-committed");
         }
-        play.tell(
+        demo.recordStep(
                 node,
                 "times out and has to wait: all in reach voted yes, and n1 may have decided either way");
-        return PartOutcome.BLOCKED;
+        return ParticipantOutcome.BLOCKED;
     }
 
-    private PartOutcome decide(String node, PartOutcome fate, String why) {
-        stages.put(node, fate == PartOutcome.COMMITTED ? Stage.COMMITTED : Stage.ABORTED);
-        play.tell(
+    private ParticipantOutcome decide(String node, ParticipantOutcome outcome, String reason) {
+        stages.put(node, outcome == ParticipantOutcome.COMMITTED ? Stage.COMMITTED : Stage.ABORTED);
+        demo.recordStep(
                 node,
                 "times out and "
-                        + (fate == PartOutcome.COMMITTED ? "commits: " : "aborts: ")
-                        + why);
-        return fate;
+                        + (outcome == ParticipantOutcome.COMMITTED ? "commits: " : "aborts: ")
+                        + reason);
+        return outcome;
     }
 }

@@ -18,7 +18,7 @@ public final class CommitDemo {
     /**
      * Stands for the moment at which the last vote is in, where the three protocols differ most.
      */
-    private static final int AFTER_THE_VOTES = -1;
+    private static final int AFTER_LAST_VOTE = -1;
 
     /** The atomic commit protocol. */
     public enum Protocol {
@@ -51,7 +51,7 @@ public final class CommitDemo {
     }
 
     /** The final state of one part of the transaction. */
-    enum PartOutcome {
+    enum ParticipantOutcome {
         COMMITTED,
         ABORTED,
         BLOCKED
@@ -64,59 +64,60 @@ public final class CommitDemo {
         BLOCKED("undecided, the keys stay locked until n1 is back"),
         SPLIT("BROKEN, some committed and some aborted");
 
-        private final String words;
+        private final String description;
 
-        Verdict(String words) {
-            this.words = words;
+        Verdict(String description) {
+            this.description = description;
         }
 
-        static Verdict of(Collection<PartOutcome> fates) {
-            if (fates.contains(PartOutcome.COMMITTED) && fates.contains(PartOutcome.ABORTED)) {
+        static Verdict of(Collection<ParticipantOutcome> outcomes) {
+            if (outcomes.contains(ParticipantOutcome.COMMITTED)
+                    && outcomes.contains(ParticipantOutcome.ABORTED)) {
                 return SPLIT;
             }
-            if (fates.contains(PartOutcome.BLOCKED)) {
+            if (outcomes.contains(ParticipantOutcome.BLOCKED)) {
                 return BLOCKED;
             }
-            return fates.contains(PartOutcome.COMMITTED) ? ALL : NOTHING;
+            return outcomes.contains(ParticipantOutcome.COMMITTED) ? ALL : NOTHING;
         }
     }
 
-    private final CoordinatorFailure trouble;
-    private final int moment;
+    private final CoordinatorFailure failure;
+    private final int failAfterLines;
     private final List<String> lines = new ArrayList<>();
     private final List<ProtocolTrace.Step> steps = new ArrayList<>();
-    private boolean hasStruck;
+    private boolean failureInjected;
 
     /**
-     * @param moment after how many lines the trouble begins
+     * @param failAfterLines after how many lines the trouble begins
      */
-    CommitDemo(CoordinatorFailure trouble, int moment) {
-        this.trouble = trouble;
-        this.moment = moment;
+    CommitDemo(CoordinatorFailure failure, int failAfterLines) {
+        this.failure = failure;
+        this.failAfterLines = failAfterLines;
     }
 
     /** The lines of a run whose trouble begins right after the votes. */
-    public static List<String> transcript(Protocol protocol, CoordinatorFailure trouble) {
-        CommitDemo play = new CommitDemo(trouble, AFTER_THE_VOTES);
-        Verdict verdict = play.run(protocol);
-        play.lines.add("all or nothing: " + verdict.words);
-        return play.lines;
+    public static List<String> transcript(Protocol protocol, CoordinatorFailure failure) {
+        CommitDemo demo = new CommitDemo(failure, AFTER_LAST_VOTE);
+        Verdict verdict = demo.run(protocol);
+        demo.lines.add("all or nothing: " + verdict.description);
+        return demo.lines;
     }
 
     /** The same for a chart. */
-    public static ProtocolTrace play(Protocol protocol, CoordinatorFailure trouble) {
-        CommitDemo play = new CommitDemo(trouble, AFTER_THE_VOTES);
-        Verdict verdict = play.run(protocol);
+    public static ProtocolTrace trace(Protocol protocol, CoordinatorFailure failure) {
+        CommitDemo demo = new CommitDemo(failure, AFTER_LAST_VOTE);
+        Verdict verdict = demo.run(protocol);
         List<String> lanes =
-                Stream.concat(NODES.stream(), play.steps.stream().map(ProtocolTrace.Step::from))
-                        .filter(who -> !who.isEmpty())
+                Stream.concat(NODES.stream(), demo.steps.stream().map(ProtocolTrace.Step::from))
+                        .filter(participant -> !participant.isEmpty())
                         .distinct()
                         .toList();
         return new ProtocolTrace(
-                "n1 coordinates one transaction: " + protocol + ", " + trouble + ".",
+                "n1 coordinates one transaction: " + protocol + ", " + failure + ".",
                 lanes,
-                play.steps,
-                List.of(ProtocolTrace.Step.untimed("", "all or nothing: " + verdict.words)));
+                demo.steps,
+                List.of(ProtocolTrace.Step.untimed("", "all or nothing: " + verdict.description)));
     }
 
     Verdict run(Protocol protocol) {
@@ -128,45 +129,47 @@ public final class CommitDemo {
                 });
     }
 
-    void tell(String who, String what) {
-        lines.add(who + " " + what);
+    void recordStep(String participant, String text) {
+        lines.add(participant + " " + text);
         steps.add(
-                NODES.contains(who)
-                        ? ProtocolTrace.Step.untimed(who, what)
+                NODES.contains(participant)
+                        ? ProtocolTrace.Step.untimed(participant, text)
                         : ProtocolTrace.Step.untimed("disks", lines.getLast()));
-        if (lines.size() == moment) {
-            strike();
+        if (lines.size() == failAfterLines) {
+            injectFailure();
         }
     }
 
     /** Charts show it; the transcript tells only what comes of it. */
-    void message(String from, String to, String what) {
-        steps.add(new ProtocolTrace.Step("", from, to, !reaches(from, to), what));
+    void recordMessage(String from, String to, String text) {
+        steps.add(new ProtocolTrace.Step("", from, to, !canReach(from, to), text));
     }
 
-    void votesAreIn() {
-        if (moment == AFTER_THE_VOTES) {
-            strike();
+    void onAllVotesReceived() {
+        if (failAfterLines == AFTER_LAST_VOTE) {
+            injectFailure();
         }
     }
 
-    private void strike() {
-        if (trouble != CoordinatorFailure.HEALTHY && !hasStruck) {
-            hasStruck = true;
-            String what =
-                    trouble == CoordinatorFailure.PARTITION
+    private void injectFailure() {
+        if (failure != CoordinatorFailure.HEALTHY && !failureInjected) {
+            failureInjected = true;
+            String text =
+                    failure == CoordinatorFailure.PARTITION
                             ? "n1 is cut off from n2 and n3"
                             : "n1 dies";
-            lines.add("-- " + what);
-            steps.add(ProtocolTrace.Step.untimed("", what));
+            lines.add("-- " + text);
+            steps.add(ProtocolTrace.Step.untimed("", text));
         }
     }
 
     boolean isAlive(String node) {
-        return !(hasStruck && trouble == CoordinatorFailure.COORDINATOR_DIES && node.equals("n1"));
+        return !(failureInjected
+                && failure == CoordinatorFailure.COORDINATOR_DIES
+                && node.equals("n1"));
     }
 
-    boolean reaches(String from, String to) {
-        return isAlive(to) && (!hasStruck || from.equals("n1") == to.equals("n1"));
+    boolean canReach(String from, String to) {
+        return isAlive(to) && (!failureInjected || from.equals("n1") == to.equals("n1"));
     }
 }

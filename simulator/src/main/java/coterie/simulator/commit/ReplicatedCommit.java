@@ -20,7 +20,7 @@ import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.simulator.commit.CommitDemo.PartOutcome;
+import coterie.simulator.commit.CommitDemo.ParticipantOutcome;
 import coterie.storage.testkit.VirtualTime;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
@@ -38,140 +38,142 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicatedCommit {
 
-    private static final String ID = "t1";
+    private static final String TRANSACTION_ID = "t1";
     private static final long TIMEOUT_MILLIS = 10_000;
 
-    private final CommitDemo play;
-    private final ScriptedCluster troupe = new ScriptedCluster(CommitDemo.NODES.size(), 4);
-    private final Map<Key, String> told = new HashMap<>();
-    private final Set<Key> held = new HashSet<>();
-    private boolean isParted;
+    private final CommitDemo demo;
+    private final ScriptedCluster cluster = new ScriptedCluster(CommitDemo.NODES.size(), 4);
+    private final Map<Key, String> lastDescriptions = new HashMap<>();
+    private final Set<Key> keysWithIntent = new HashSet<>();
+    private boolean isCoordinatorUnreachable;
 
-    ReplicatedCommit(CommitDemo play) {
-        this.play = play;
+    ReplicatedCommit(CommitDemo demo) {
+        this.demo = demo;
     }
 
     /** How the keys stand for a client of n2 that needs them next; and what n1 has told its own. */
-    List<PartOutcome> run() {
+    List<ParticipantOutcome> run() {
         for (String node : CommitDemo.NODES) {
-            troupe.node(node)
-                    .findDisk(disk ->
-                            troupe.agree(new Command.SetDisk(ScriptedCluster.id(node), disk)));
+            cluster.node(node)
+                    .loadDiskId(disk ->
+                            cluster.applyMetadata(
+                                    new Command.SetDisk(ScriptedCluster.id(node), disk)));
         }
-        troupe.pass(100);
-        troupe.onArrival(this::arrives);
-        List<PartOutcome> fates = new ArrayList<>();
-        play.tell("n1", "is asked to write the keys a, b and c");
+        cluster.advanceMillis(100);
+        cluster.setMessageFilter(this::shouldDeliver);
+        List<ParticipantOutcome> outcomes = new ArrayList<>();
+        demo.recordStep("n1", "is asked to write the keys a, b and c");
         transact(
                 "n1",
-                ID,
+                TRANSACTION_ID,
                 new Content("text/plain", new byte[] {'1'}),
                 isCommitted -> {
-                    play.tell(
+                    demo.recordStep(
                             "n1",
                             isCommitted
                                     ? "answers 200"
                                     : "answers 503: send it again, to any node");
                     if (isCommitted) {
-                        fates.add(PartOutcome.COMMITTED);
+                        outcomes.add(ParticipantOutcome.COMMITTED);
                     }
                 });
-        pass(100);
-        play.tell("n2", "is asked for the same keys by another transaction");
+        advanceMillis(100);
+        demo.recordStep("n2", "is asked for the same keys by another transaction");
         transact(
                 "n2",
                 "next",
                 null,
                 isCommitted -> {
-                    play.tell("n2", isCommitted ? "gets them" : "does not get them");
+                    demo.recordStep("n2", isCommitted ? "gets them" : "does not get them");
                     if (!isCommitted) {
-                        fates.add(PartOutcome.BLOCKED);
+                        outcomes.add(ParticipantOutcome.BLOCKED);
                     }
                 });
-        pass(TIMEOUT_MILLIS);
+        advanceMillis(TIMEOUT_MILLIS);
         for (Key key : TransactionWorkload.KEYS) {
-            troupe.node("n2")
+            cluster.node("n2")
                     .strongKeys()
-                    .strong(
+                    .execute(
                             new StrongRequest(
                                     key,
                                     StrongRequest.Read.READ,
                                     null,
                                     TIMEOUT_MILLIS * VirtualTime.MILLI),
-                            outcome -> fates.add(fateOf(outcome)));
+                            outcome -> outcomes.add(toParticipantOutcome(outcome)));
         }
-        pass(TIMEOUT_MILLIS);
-        return fates;
+        advanceMillis(TIMEOUT_MILLIS);
+        return outcomes;
     }
 
-    private static PartOutcome fateOf(StrongOutcome read) {
+    private static ParticipantOutcome toParticipantOutcome(StrongOutcome read) {
         return switch (read) {
-            case StrongOutcome.Found _ -> PartOutcome.COMMITTED;
-            case StrongOutcome.Absent _ -> PartOutcome.ABORTED;
-            default -> PartOutcome.BLOCKED;
+            case StrongOutcome.Found _ -> ParticipantOutcome.COMMITTED;
+            case StrongOutcome.Absent _ -> ParticipantOutcome.ABORTED;
+            default -> ParticipantOutcome.BLOCKED;
         };
     }
 
     private void transact(
-            String node, String id, @Nullable Content value, Consumer<Boolean> committed) {
+            String node, String id, @Nullable Content value, Consumer<Boolean> onResult) {
         List<Part> parts =
                 TransactionWorkload.KEYS.stream()
                         .map(key -> new Part(key, Condition.Always.ALWAYS, value))
                         .toList();
-        troupe.node(node)
+        cluster.node(node)
                 .strongKeys()
                 .transact(
                         new TransactionRequest(id, parts, null, TIMEOUT_MILLIS * VirtualTime.MILLI),
                         outcome ->
-                                committed.accept(outcome instanceof TransactionOutcome.Committed));
+                                onResult.accept(outcome instanceof TransactionOutcome.Committed));
     }
 
-    private void pass(long millis) {
-        for (long left = millis; left > 0; left--) {
-            troupe.pass(1);
-            if (!isParted && !play.reaches("n2", "n1")) {
-                isParted = true;
-                if (play.isAlive("n1")) {
-                    troupe.silence("n1");
+    private void advanceMillis(long millis) {
+        for (long remainingMillis = millis; remainingMillis > 0; remainingMillis--) {
+            cluster.advanceMillis(1);
+            if (!isCoordinatorUnreachable && !demo.canReach("n2", "n1")) {
+                isCoordinatorUnreachable = true;
+                if (demo.isAlive("n1")) {
+                    cluster.isolate("n1");
                 } else {
-                    troupe.crash("n1");
+                    cluster.crash("n1");
                 }
             }
         }
     }
 
-    private boolean arrives(NodeId to, Message message) {
-        if (!play.reaches(troupe.senderOf(message).value(), to.value())) {
+    private boolean shouldDeliver(NodeId to, Message message) {
+        if (!demo.canReach(cluster.senderOf(message).value(), to.value())) {
             return false;
         }
-        if (message instanceof RegisterRequest.Ask ask
-                && ask.request() instanceof AcceptorRequest.Accept accept) {
-            String words = words(ask.key(), accept.state());
-            if (words != null && !words.equals(told.put(ask.key(), words))) {
-                play.tell("a majority stores", words);
+        if (message instanceof RegisterRequest.AcceptorCall request
+                && request.request() instanceof AcceptorRequest.Accept accept) {
+            String description = describe(request.key(), accept.state());
+            if (description != null
+                    && !description.equals(lastDescriptions.put(request.key(), description))) {
+                demo.recordStep("a majority stores", description);
             }
-            if (held.size() == TransactionWorkload.KEYS.size()) {
-                play.votesAreIn();
+            if (keysWithIntent.size() == TransactionWorkload.KEYS.size()) {
+                demo.onAllVotesReceived();
             }
         }
         return true;
     }
 
     /** Null for what is not about the first transaction. */
-    private @Nullable String words(Key key, RegisterState state) {
+    private @Nullable String describe(Key key, RegisterState state) {
         Content content = state.content();
-        if (key.equals(Transactions.recordOf(ID)) && content != null) {
+        if (key.equals(Transactions.recordKeyOf(TRANSACTION_ID)) && content != null) {
             TransactionRecord record = TransactionRecord.decode(content);
             return "the record: "
                     + (record.isOpen() ? "open" : record.isCommitted() ? "committed" : "aborted");
         }
         String name = new String(key.bytes(), UTF_8);
         Intent intent = state.intent();
-        if (intent != null && intent.id().equals(ID)) {
-            held.add(key);
+        if (intent != null && intent.id().equals(TRANSACTION_ID)) {
+            keysWithIntent.add(key);
             return name + " with an intent";
         }
-        return held.remove(key)
+        return keysWithIntent.remove(key)
                 ? name + (content == null ? " as it was" : " with its new value")
                 : null;
     }

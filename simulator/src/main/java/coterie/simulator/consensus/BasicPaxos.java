@@ -21,13 +21,13 @@ final class BasicPaxos {
     private static final long SYNC_MILLIS = 5;
     private static final long TIMEOUT_MILLIS = 400;
 
-    private final ProcessSimulation stage;
+    private final ProcessSimulation simulation;
     private final int backOffMillis;
     private final ConsensusFault fault;
     private final List<Acceptor> acceptors = ACCEPTORS.stream().map(Acceptor::new).toList();
     private final List<Proposer> proposers = new ArrayList<>();
     private final Map<Ballot, Set<String>> votes = new TreeMap<>();
-    private final Set<String> learned = new TreeSet<>();
+    private final Set<String> learnedValues = new TreeSet<>();
 
     private record Vote(Ballot ballot, String value) {
         @Override
@@ -39,8 +39,8 @@ final class BasicPaxos {
     /**
      * @param backOffMillis the longest that a proposer waits after a rejection
      */
-    BasicPaxos(ProcessSimulation stage, int backOffMillis, ConsensusFault fault) {
-        this.stage = stage;
+    BasicPaxos(ProcessSimulation simulation, int backOffMillis, ConsensusFault fault) {
+        this.simulation = simulation;
         this.backOffMillis = backOffMillis;
         this.fault = fault;
     }
@@ -49,82 +49,93 @@ final class BasicPaxos {
     void propose(String value) {
         Proposer proposer = new Proposer("p" + (proposers.size() + 1), value);
         proposers.add(proposer);
-        stage.note(proposer.name, "wants " + value);
+        simulation.recordAction(proposer.name, "wants " + value);
         proposer.prepare(1);
     }
 
     /** Never more than one. */
-    Set<String> learned() {
-        return learned;
+    Set<String> learnedValues() {
+        return learnedValues;
     }
 
-    ProtocolTrace play(String title) {
-        List<String> lanes = new ArrayList<>(proposers.stream().map(one -> one.name).toList());
+    ProtocolTrace toTrace(String title) {
+        List<String> lanes =
+                new ArrayList<>(proposers.stream().map(proposer -> proposer.name).toList());
         lanes.addAll(ACCEPTORS);
         lanes.add(LEARNER);
-        return stage.play(
+        return simulation.toTrace(
                 title,
                 lanes,
-                learned.isEmpty()
+                learnedValues.isEmpty()
                         ? "nothing is learned"
-                        : "learned: " + String.join(" and ", learned));
+                        : "learned: " + String.join(" and ", learnedValues));
     }
 
     private final class Proposer {
         private final String name;
-        private final String wanted;
-        private final Set<String> promised = new TreeSet<>();
+        private final String ownValue;
+        private final Set<String> promisedBy = new TreeSet<>();
         private Ballot ballot = Ballot.NONE;
-        private @Nullable Vote highest;
+        private @Nullable Vote highestVote;
         private boolean isDone;
 
-        Proposer(String name, String wanted) {
+        Proposer(String name, String ownValue) {
             this.name = name;
-            this.wanted = wanted;
+            this.ownValue = ownValue;
         }
 
         void prepare(long round) {
             if (isDone) {
                 return;
             }
-            Ballot tried = new Ballot(round, new NodeId(name));
-            ballot = tried;
-            highest = null;
-            promised.clear();
+            Ballot attemptBallot = new Ballot(round, new NodeId(name));
+            ballot = attemptBallot;
+            highestVote = null;
+            promisedBy.clear();
             acceptors.forEach(to ->
-                    stage.send(name, to.name, "Prepare " + tried, () -> to.prepare(this, tried)));
-            stage.after(TIMEOUT_MILLIS, name, () -> rejected(tried, tried));
+                    simulation.send(
+                            name,
+                            to.name,
+                            "Prepare " + attemptBallot,
+                            () -> to.prepare(this, attemptBallot)));
+            simulation.after(TIMEOUT_MILLIS, name, () -> onRejected(attemptBallot, attemptBallot));
         }
 
         /**
          * The value of the highest vote may have been chosen, so it takes the place of the
          * proposer's own.
          */
-        void promised(String acceptor, Ballot tried, @Nullable Vote vote) {
-            if (!tried.equals(ballot) || !promised.add(acceptor)) {
+        void onPromise(String acceptor, Ballot attemptBallot, @Nullable Vote vote) {
+            if (!attemptBallot.equals(ballot) || !promisedBy.add(acceptor)) {
                 return;
             }
-            if (vote != null && (highest == null || highest.ballot().isBelow(vote.ballot()))) {
-                highest = vote;
+            if (vote != null
+                    && (highestVote == null || highestVote.ballot().isBelow(vote.ballot()))) {
+                highestVote = vote;
             }
-            if (promised.size() == MAJORITY) {
-                Vote asked =
+            if (promisedBy.size() == MAJORITY) {
+                Vote proposal =
                         new Vote(
                                 ballot,
-                                highest == null || fault == ConsensusFault.IGNORES_ACCEPTED
-                                        ? wanted
-                                        : highest.value());
+                                highestVote == null || fault == ConsensusFault.IGNORES_ACCEPTED
+                                        ? ownValue
+                                        : highestVote.value());
                 acceptors.forEach(to ->
-                        stage.send(name, to.name, "Accept " + asked, () -> to.accept(this, asked)));
+                        simulation.send(
+                                name,
+                                to.name,
+                                "Accept " + proposal,
+                                () -> to.accept(this, proposal)));
             }
         }
 
-        void rejected(Ballot tried, Ballot higher) {
-            if (tried.equals(ballot) && !isDone) {
+        void onRejected(Ballot attemptBallot, Ballot higher) {
+            if (attemptBallot.equals(ballot) && !isDone) {
                 ballot = Ballot.NONE;
-                int pause = stage.random().nextInt(backOffMillis + 1);
-                stage.note(name, "gives " + tried + " up, and waits " + pause + " ms");
-                stage.after(pause, name, () -> prepare(higher.round() + 1));
+                int pause = simulation.random().nextInt(backOffMillis + 1);
+                simulation.recordAction(
+                        name, "gives " + attemptBallot + " up, and waits " + pause + " ms");
+                simulation.after(pause, name, () -> prepare(higher.round() + 1));
             }
         }
     }
@@ -140,48 +151,49 @@ final class BasicPaxos {
 
         void prepare(Proposer from, Ballot ballot) {
             Vote vote = accepted;
-            if (promises(from, ballot)) {
-                onceSynced(
+            if (tryPromise(from, ballot)) {
+                sendAfterSync(
                         from.name,
                         "Promise " + ballot + (vote == null ? "" : ", has accepted " + vote),
-                        () -> from.promised(name, ballot, vote));
+                        () -> from.onPromise(name, ballot, vote));
             }
         }
 
         void accept(Proposer from, Vote vote) {
-            if (fault == ConsensusFault.ACCEPTS_BELOW_PROMISE || promises(from, vote.ballot())) {
+            if (fault == ConsensusFault.ACCEPTS_BELOW_PROMISE || tryPromise(from, vote.ballot())) {
                 accepted = vote;
-                onceSynced(LEARNER, "Accepted " + vote, () -> learn(name, vote));
+                sendAfterSync(LEARNER, "Accepted " + vote, () -> learn(name, vote));
             }
         }
 
-        private boolean promises(Proposer from, Ballot ballot) {
-            Ballot before = promised;
-            if (ballot.isBelow(before)) {
-                stage.send(
+        private boolean tryPromise(Proposer from, Ballot ballot) {
+            Ballot previousPromise = promised;
+            if (ballot.isBelow(previousPromise)) {
+                simulation.send(
                         name,
                         from.name,
-                        "Refuse " + ballot + ", promised " + before,
-                        () -> from.rejected(ballot, before));
+                        "Refuse " + ballot + ", promised " + previousPromise,
+                        () -> from.onRejected(ballot, previousPromise));
                 return false;
             }
             promised = ballot;
             return true;
         }
 
-        private void onceSynced(String to, String text, Runnable arrival) {
-            stage.after(SYNC_MILLIS, name, () -> stage.send(name, to, text, arrival));
+        private void sendAfterSync(String to, String text, Runnable onArrival) {
+            simulation.after(SYNC_MILLIS, name, () -> simulation.send(name, to, text, onArrival));
         }
     }
 
     /** A majority must have accepted in one ballot; the same value in several proves nothing. */
     private void learn(String acceptor, Vote vote) {
-        Set<String> cast = votes.computeIfAbsent(vote.ballot(), _ -> new TreeSet<>());
-        if (cast.add(acceptor) && cast.size() == MAJORITY) {
-            learned.add(vote.value());
-            stage.note(LEARNER, "learns " + vote.value());
+        Set<String> voters = votes.computeIfAbsent(vote.ballot(), _ -> new TreeSet<>());
+        if (voters.add(acceptor) && voters.size() == MAJORITY) {
+            learnedValues.add(vote.value());
+            simulation.recordAction(LEARNER, "learns " + vote.value());
             proposers.forEach(to ->
-                    stage.send(LEARNER, to.name, "Chosen " + vote.value(), () -> to.isDone = true));
+                    simulation.send(
+                            LEARNER, to.name, "Chosen " + vote.value(), () -> to.isDone = true));
         }
     }
 }

@@ -25,18 +25,18 @@ import java.util.function.LongSupplier;
  */
 final class ConsensusChecker implements ConsensusObserver {
 
-    private static final long GOLDEN = 0x9E37_79B9_7F4A_7C15L;
+    private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
 
     private final LongSupplier clock;
     private final List<String> violations = new ArrayList<>();
-    private final Set<ConsensusRule> broken = EnumSet.noneOf(ConsensusRule.class);
+    private final Set<ConsensusRule> violatedRules = EnumSet.noneOf(ConsensusRule.class);
     private final Set<LogEvent> events = EnumSet.noneOf(LogEvent.class);
     private final Map<LogSlot, Entry> chosen = new TreeMap<>();
-    private final NavigableMap<Long, LogSlot> lastChosenBy = new TreeMap<>();
+    private final NavigableMap<Long, LogSlot> highestChosenSlotByTime = new TreeMap<>();
     private final Map<ProposalId, Entry> proposed = new TreeMap<>();
     private final Map<ProposalId, ProposalOutcome> outcomes = new TreeMap<>();
-    private String longest = "";
-    private long hash = GOLDEN;
+    private String longestLog = "";
+    private long hash = GOLDEN_RATIO;
 
     ConsensusChecker(LongSupplier clock) {
         this.clock = clock;
@@ -46,8 +46,8 @@ final class ConsensusChecker implements ConsensusObserver {
         return violations;
     }
 
-    Set<ConsensusRule> broken() {
-        return broken;
+    Set<ConsensusRule> violatedRules() {
+        return violatedRules;
     }
 
     Set<LogEvent> events() {
@@ -58,9 +58,9 @@ final class ConsensusChecker implements ConsensusObserver {
         return hash;
     }
 
-    private void violated(ConsensusRule rule, String what) {
-        broken.add(rule);
-        violations.add(clock.getAsLong() / 1_000_000 + " ms: " + rule + ": " + what);
+    private void reportViolation(ConsensusRule rule, String description) {
+        violatedRules.add(rule);
+        violations.add(clock.getAsLong() / 1_000_000 + " ms: " + rule + ": " + description);
     }
 
     // The finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014) spreads each bit over all.
@@ -71,23 +71,23 @@ final class ConsensusChecker implements ConsensusObserver {
         hash = z ^ (z >>> 31);
     }
 
-    void proposes(Entry entry) {
+    void recordProposal(Entry entry) {
         proposed.put(entry.id(), entry);
     }
 
     @Override
-    public void decided(NodeId node, LogNotification.Learned message) {
-        mustBeOnlyOne(node, message.slot(), message.entry());
-        Map.Entry<Long, LogSlot> last = lastChosenBy.lastEntry();
+    public void onDecided(NodeId node, LogNotification.Learned message) {
+        checkSingleDecision(node, message.slot(), message.entry());
+        Map.Entry<Long, LogSlot> last = highestChosenSlotByTime.lastEntry();
         if (last == null || last.getValue().isBefore(message.slot())) {
-            lastChosenBy.put(clock.getAsLong(), message.slot());
+            highestChosenSlotByTime.put(clock.getAsLong(), message.slot());
         }
     }
 
-    private void mustBeOnlyOne(NodeId node, LogSlot slot, Entry entry) {
+    private void checkSingleDecision(NodeId node, LogSlot slot, Entry entry) {
         Entry first = chosen.putIfAbsent(slot, entry);
         if (first != null && !first.equals(entry)) {
-            violated(
+            reportViolation(
                     ConsensusRule.ONE_DECISION_PER_SLOT,
                     node
                             + ", slot "
@@ -100,102 +100,109 @@ final class ConsensusChecker implements ConsensusObserver {
     }
 
     @Override
-    public void sent(NodeId from, NodeId to, LogMessage message, boolean lost) {
+    public void onSent(NodeId from, NodeId to, LogMessage message, boolean lost) {
         mix(from.hashCode() * 31L + to.hashCode());
         mix(message.hashCode() + (lost ? 1 : 0));
     }
 
     @Override
-    public void stored(NodeId node, StateWrite record) {
+    public void onStored(NodeId node, StateWrite record) {
         mix(node.hashCode() + 31L * record.getClass().getSimpleName().hashCode());
     }
 
     @Override
-    public void noticed(NodeId node, LogNotification notice, RecordingStateMachine ledger) {
-        switch (notice) {
+    public void onNotification(
+            NodeId node, LogNotification notification, RecordingStateMachine stateMachine) {
+        switch (notification) {
             case LogNotification.Learned learned -> {
-                mustBeOnlyOne(node, learned.slot(), learned.entry());
-                compare(node, ledger);
+                checkSingleDecision(node, learned.slot(), learned.entry());
+                checkStateIsConsistent(node, stateMachine);
             }
-            case LogNotification.Installed _ -> compare(node, ledger);
+            case LogNotification.SnapshotInstalled _ -> checkStateIsConsistent(node, stateMachine);
             case LogNotification.LeadershipConfirmed confirmed -> {
-                Map.Entry<Long, LogSlot> before = lastChosenBy.lowerEntry(confirmed.sinceNanos());
-                if (before != null && !before.getValue().isBefore(confirmed.next())) {
-                    violated(
-                            ConsensusRule.NO_LEADER_IS_DECEIVED,
-                            node + " in " + confirmed + " after " + before);
+                Map.Entry<Long, LogSlot> chosenEarlier =
+                        highestChosenSlotByTime.lowerEntry(confirmed.sinceNanos());
+                if (chosenEarlier != null
+                        && !chosenEarlier.getValue().isBefore(confirmed.nextSlot())) {
+                    reportViolation(
+                            ConsensusRule.CONFIRMED_LEADER_IS_CURRENT,
+                            node + " in " + confirmed + " after " + chosenEarlier);
                 }
             }
             case ProposalOutcome outcome -> {
                 if (outcomes.put(outcome.id(), outcome) != null) {
-                    violated(ConsensusRule.OUTCOMES_ARE_TRUE, "two outcomes of " + outcome.id());
+                    reportViolation(
+                            ConsensusRule.REPORTED_OUTCOMES_ARE_CORRECT,
+                            "two outcomes of " + outcome.id());
                 }
             }
         }
     }
 
-    private void compare(NodeId node, RecordingStateMachine ledger) {
-        String lines = ledger.lines();
-        if (lines.startsWith(longest)) {
-            longest = lines;
-        } else if (!longest.startsWith(lines)) {
-            violated(
+    private void checkStateIsConsistent(NodeId node, RecordingStateMachine stateMachine) {
+        String lines = stateMachine.appliedCommands();
+        if (lines.startsWith(longestLog)) {
+            longestLog = lines;
+        } else if (!longestLog.startsWith(lines)) {
+            reportViolation(
                     ConsensusRule.STATES_AGREE,
-                    node + " has\n" + lines + "another has\n" + longest);
+                    node + " has\n" + lines + "another has\n" + longestLog);
         }
     }
 
     @Override
-    public void counted(NodeId node, LogEvent event) {
+    public void onEvent(NodeId node, LogEvent event) {
         events.add(event);
         mix(event.name().hashCode());
     }
 
     @Override
-    public void happened(NodeId node, String what) {
-        mix(what.hashCode());
+    public void onHostAction(NodeId node, String description) {
+        mix(description.hashCode());
     }
 
     @Override
-    public void broke(NodeId node, RuntimeException why) {
-        violated(ConsensusRule.NO_NODE_BREAKS, node + ": " + why);
+    public void onException(NodeId node, RuntimeException cause) {
+        reportViolation(ConsensusRule.NO_NODE_THROWS, node + ": " + cause);
     }
 
     /** All is over, and all hosts have had time to make good. */
-    void close(List<ConsensusHost> hosts, List<ProposalId> last) {
-        for (ProposalId id : last) {
+    void checkFinalState(List<ConsensusHost> hosts, List<ProposalId> finalProposals) {
+        for (ProposalId id : finalProposals) {
             if (!(outcomes.get(id) instanceof ProposalOutcome.Decided)) {
-                violated(ConsensusRule.PROGRESS_IS_MADE, id + " ended as " + outcomes.get(id));
+                reportViolation(
+                        ConsensusRule.PROGRESS_IS_MADE, id + " ended as " + outcomes.get(id));
             }
         }
         for (ConsensusHost host : hosts) {
-            compare(host.self(), host.ledger());
-            if (!host.ledger().lines().equals(longest)) {
-                violated(
+            checkStateIsConsistent(host.self(), host.stateMachine());
+            if (!host.stateMachine().appliedCommands().equals(longestLog)) {
+                reportViolation(
                         ConsensusRule.PROGRESS_IS_MADE,
                         host.self() + " has not learned everything");
             }
         }
         List<String> commands =
-                longest.lines().map(line -> line.substring(line.indexOf(' ') + 1)).toList();
+                longestLog.lines().map(line -> line.substring(line.indexOf(' ') + 1)).toList();
         if (new HashSet<>(commands).size() != commands.size()) {
-            violated(ConsensusRule.APPLIED_ONCE, longest);
+            reportViolation(ConsensusRule.APPLIED_ONCE, longestLog);
         }
-        outcomes.values().forEach(outcome -> mustBeTrue(outcome, new HashSet<>(commands)));
+        outcomes.values().forEach(outcome -> checkOutcome(outcome, new HashSet<>(commands)));
     }
 
-    private void mustBeTrue(ProposalOutcome outcome, Set<String> applied) {
+    private void checkOutcome(ProposalOutcome outcome, Set<String> applied) {
         if (proposed.get(outcome.id()) instanceof Entry.Command command) {
-            boolean done = applied.contains(ConsensusFormatter.of(command));
-            boolean told =
+            boolean wasApplied = applied.contains(ConsensusFormatter.of(command));
+            boolean isAccurate =
                     switch (outcome) {
-                        case ProposalOutcome.Decided _ -> done;
-                        case ProposalOutcome.Ineffective _, ProposalOutcome.Refused _ -> !done;
+                        case ProposalOutcome.Decided _ -> wasApplied;
+                        case ProposalOutcome.Ineffective _, ProposalOutcome.Rejected _ ->
+                                !wasApplied;
                         case ProposalOutcome.Unknown _ -> true;
                     };
-            if (!told) {
-                violated(
-                        ConsensusRule.OUTCOMES_ARE_TRUE,
+            if (!isAccurate) {
+                reportViolation(
+                        ConsensusRule.REPORTED_OUTCOMES_ARE_CORRECT,
                         outcome + " of " + ConsensusFormatter.of(command));
             }
         }

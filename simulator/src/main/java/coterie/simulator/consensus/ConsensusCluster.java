@@ -24,14 +24,14 @@ final class ConsensusCluster {
     final VirtualTime time;
     final LogSettings settings;
     final ConsensusFault fault;
-    final Snapshot initial;
+    final Snapshot initialSnapshot;
     final List<NodeId> members;
     private final Map<NodeId, ConsensusHost> hosts = new LinkedHashMap<>();
 
-    private final ConsensusObserver witness;
+    private final ConsensusObserver observer;
 
     private final Network network;
-    private Predicate<LogMessage> dropped;
+    private Predicate<LogMessage> dropFilter;
 
     ConsensusCluster(
             LogProtocol protocol,
@@ -41,15 +41,15 @@ final class ConsensusCluster {
             LogSettings settings,
             ConsensusFault fault,
             SplittableRandom random,
-            ConsensusObserver witness) {
+            ConsensusObserver observer) {
         this.time = time;
         this.settings = settings;
         this.fault = fault;
-        this.witness = witness;
+        this.observer = observer;
         this.protocol = protocol;
         this.network = new Network(time, random.split());
-        network(0, 0, 0);
-        this.dropped =
+        configureNetwork(0, 0, 0);
+        this.dropFilter =
                 message ->
                         fault == ConsensusFault.LOSES_PREPARE
                                 && message instanceof PaxosMessage.Prepare;
@@ -57,15 +57,15 @@ final class ConsensusCluster {
                 IntStream.rangeClosed(1, initialMembers + joiners)
                         .mapToObj(i -> new NodeId("n" + i))
                         .toList();
-        initial =
+        initialSnapshot =
                 Snapshot.initial(
                         Voters.initial(members.subList(0, initialMembers)),
                         RecordingStateMachine.initial());
         for (NodeId member : members) {
-            boolean initialMember = initial.voters().contains(member);
+            boolean initialMember = initialSnapshot.voters().contains(member);
             hosts.put(
                     member,
-                    new ConsensusHost(member, initialMember, this, random.split(), witness));
+                    new ConsensusHost(member, initialMember, this, random.split(), observer));
         }
     }
 
@@ -86,27 +86,28 @@ final class ConsensusCluster {
     }
 
     /** How long messages take, and how many are lost or doubled. */
-    void network(double loss, long quickest, long slowest) {
-        network.setFaults(loss, loss / 2);
-        network.setDelay(quickest, slowest);
+    void configureNetwork(double lossRate, long minDelayNanos, long maxDelayNanos) {
+        network.setFaults(lossRate, lossRate / 2);
+        network.setDelay(minDelayNanos, maxDelayNanos);
     }
 
     /** From now on these messages are lost. */
-    void drop(Predicate<LogMessage> some) {
-        dropped = some;
+    void setDropFilter(Predicate<LogMessage> filter) {
+        dropFilter = filter;
     }
 
     /** From now on those can reach each other only, and the others each other. */
-    void cutOff(Set<NodeId> nodes) {
-        network.mend();
+    void partition(Set<NodeId> nodes) {
+        network.heal();
         network.isolated().addAll(nodes);
     }
 
     void send(NodeId from, NodeId to, LogMessage message) {
-        boolean lost = network.isCut(from, to) || network.drops() || dropped.test(message);
-        witness.sent(from, to, message, lost);
+        boolean lost =
+                network.isBlocked(from, to) || network.shouldDropNext() || dropFilter.test(message);
+        observer.onSent(from, to, message, lost);
         if (!lost) {
-            network.deliver(() -> host(to).hear(from, message));
+            network.deliver(() -> host(to).receive(from, message));
         }
     }
 }

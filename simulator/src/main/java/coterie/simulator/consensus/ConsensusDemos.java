@@ -8,14 +8,14 @@ record ConsensusDemos(LogProtocol protocol) {
         return new ConsensusTranscript(protocol, 3, joiners, seed, ConsensusFault.NONE);
     }
 
-    ProtocolTrace quietDecision(long seed) {
+    ProtocolTrace failureFreeDecision(long seed) {
         ConsensusTranscript cluster = cluster(0, seed);
-        cluster.record();
+        cluster.startRecording();
 
         cluster.propose(2, "x");
-        cluster.pass(100);
+        cluster.advanceMillis(100);
 
-        return cluster.play(
+        return cluster.toTrace(
                 switch (protocol) {
                     case PAXOS ->
                             """
@@ -38,14 +38,14 @@ record ConsensusDemos(LogProtocol protocol) {
     ProtocolTrace failedAcceptor(long seed) {
         ConsensusTranscript cluster = cluster(0, seed);
         cluster.host(3).crash();
-        cluster.record();
+        cluster.startRecording();
 
         cluster.propose(1, "x");
-        cluster.pass(100);
+        cluster.advanceMillis(100);
         cluster.host(3).start();
-        cluster.pass(600);
+        cluster.advanceMillis(600);
 
-        return cluster.play(
+        return cluster.toTrace(
                 switch (protocol) {
                     case PAXOS ->
                             """
@@ -67,14 +67,14 @@ record ConsensusDemos(LogProtocol protocol) {
 
     ProtocolTrace failedProposer(long seed) {
         ConsensusTranscript cluster = cluster(0, seed);
-        cluster.record();
+        cluster.startRecording();
 
         cluster.propose(1, "x");
-        cluster.pass(4);
+        cluster.advanceMillis(4);
         cluster.host(1).crash();
-        cluster.pass(2_500);
+        cluster.advanceMillis(2_500);
 
-        return cluster.play(
+        return cluster.toTrace(
                 switch (protocol) {
                     case PAXOS ->
                             """
@@ -94,17 +94,17 @@ record ConsensusDemos(LogProtocol protocol) {
                 });
     }
 
-    ProtocolTrace duel(long seed) {
+    ProtocolTrace competingCandidates(long seed) {
         ConsensusTranscript cluster = cluster(0, seed);
         cluster.host(1).crash();
-        cluster.record();
+        cluster.startRecording();
 
-        cluster.slow(30);
+        cluster.setMessageDelay(30);
         cluster.propose(2, "x");
         cluster.propose(3, "y");
-        cluster.pass(3_500);
+        cluster.advanceMillis(3_500);
 
-        return cluster.play(
+        return cluster.toTrace(
                 switch (protocol) {
                     case PAXOS ->
                             """
@@ -126,13 +126,13 @@ record ConsensusDemos(LogProtocol protocol) {
 
     ProtocolTrace voterChange(long seed) {
         ConsensusTranscript cluster = cluster(1, seed);
-        cluster.record();
+        cluster.startRecording();
 
         cluster.replaceVoter(1, 3, 4);
         cluster.propose(1, "x");
-        cluster.pass(100);
+        cluster.advanceMillis(100);
 
-        return cluster.play(
+        return cluster.toTrace(
                 switch (protocol) {
                     case PAXOS ->
                             """
@@ -153,13 +153,13 @@ record ConsensusDemos(LogProtocol protocol) {
         for (int i = 1; i <= 9; i++) {
             cluster.propose(1, "c" + i);
         }
-        cluster.pass(1_000);
-        cluster.record();
+        cluster.advanceMillis(1_000);
+        cluster.startRecording();
 
         cluster.host(3).start();
-        cluster.pass(600);
+        cluster.advanceMillis(600);
 
-        return cluster.play(
+        return cluster.toTrace(
                 switch (protocol) {
                     case PAXOS ->
                             """
@@ -178,12 +178,12 @@ record ConsensusDemos(LogProtocol protocol) {
         ConsensusTranscript cluster = cluster(0, seed);
         cluster.host(3).crash();
         cluster.host(3).wipe();
-        cluster.record();
+        cluster.startRecording();
 
         cluster.host(3).start();
-        cluster.pass(1_000);
+        cluster.advanceMillis(1_000);
 
-        return cluster.play(
+        return cluster.toTrace(
                 switch (protocol) {
                     case PAXOS ->
                             """
@@ -199,14 +199,14 @@ record ConsensusDemos(LogProtocol protocol) {
                 });
     }
 
-    ProtocolTrace cutOffFollower(long seed) {
+    ProtocolTrace isolatedFollower(long seed) {
         ConsensusTranscript cluster = cluster(0, seed);
-        cluster.record();
-        cluster.cutOff(3);
-        cluster.pass(2_000);
+        cluster.startRecording();
+        cluster.isolate(3);
+        cluster.advanceMillis(2_000);
         cluster.heal();
-        cluster.pass(1_000);
-        return cluster.play(
+        cluster.advanceMillis(1_000);
+        return cluster.toTrace(
                 protocol == LogProtocol.PAXOS
                         ? """
                         n3 is isolated, and promises a higher ballot to itself. When it returns, that ballot
@@ -223,28 +223,28 @@ record ConsensusDemos(LogProtocol protocol) {
     }
 
     static ProtocolTrace figure8(ConsensusTranscript cluster) {
-        cluster.record();
-        cluster.drop(RaftMessage.AppendEntries.class::isInstance);
+        cluster.startRecording();
+        cluster.setDropFilter(RaftMessage.AppendEntries.class::isInstance);
         // It fills a batch, so that it travels without the no-op behind it.
         cluster.propose(1, "x" + " ".repeat(ConsensusScenario.SETTINGS.batchBytes()));
-        cluster.pass(10);
+        cluster.advanceMillis(10);
         cluster.host(1).crash();
-        int second = cluster.awaitLead(2, 3);
-        cluster.pass(20);
-        cluster.host(second).crash();
-        cluster.drop(message ->
+        int secondLeader = cluster.awaitLeader(2, 3);
+        cluster.advanceMillis(20);
+        cluster.host(secondLeader).crash();
+        cluster.setDropFilter(message ->
                 message instanceof RaftMessage.AppendEntries append
                         && append.items().stream().anyMatch(item -> item.entry() == null));
         cluster.host(1).start();
-        cluster.awaitLead(1);
-        cluster.pass(280);
+        cluster.awaitLeader(1);
+        cluster.advanceMillis(280);
         cluster.host(1).crash();
-        cluster.drop(_ -> false);
-        cluster.host(second).start();
-        cluster.awaitLead(second);
-        cluster.propose(second, "y");
-        cluster.pass(100);
-        return cluster.play(
+        cluster.setDropFilter(_ -> false);
+        cluster.host(secondLeader).start();
+        cluster.awaitLeader(secondLeader);
+        cluster.propose(secondLeader, "y");
+        cluster.advanceMillis(100);
+        return cluster.toTrace(
                 """
                 n1 appends x in term 1 and crashes. The next leader appends its no-op and crashes. n1
                 leads again and replicates x to a majority, but must not commit it: the other node

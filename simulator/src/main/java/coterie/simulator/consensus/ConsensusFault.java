@@ -24,17 +24,17 @@ enum ConsensusFault {
     /** An acceptor confirms a ballot lower than one that it has promised. */
     CONFIRMS_ALWAYS,
     /** A snapshot does not say which proposals have been chosen lately. */
-    FORGETS_RECENT,
+    SNAPSHOT_OMITS_PROPOSAL_IDS,
     /** A learner takes an entry for another one. */
-    MISHEARS,
+    LEARNS_WRONG_ENTRY,
     /** What may yet be chosen is said to have no effect. */
-    DENIES_UNKNOWN,
+    REPORTS_UNKNOWN_AS_INEFFECTIVE,
     /** Nobody ever hears of a new ballot. */
     LOSES_PREPARE,
     /** A server of Raft gives its vote to whoever asks in its term. */
     RAFT_VOTES_TWICE,
     /** It votes for a candidate whose history is behind its own. */
-    RAFT_VOTES_FOR_SHORTER,
+    RAFT_VOTES_FOR_STALE_CANDIDATE,
     /** It restarts without the items that it has acknowledged and not seen committed. */
     RAFT_FORGETS_ITEMS,
     /** It acknowledges the items of a leader whose term is over. */

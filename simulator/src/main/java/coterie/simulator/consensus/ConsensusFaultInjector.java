@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class ConsensusFaultInjector {
 
     /** Beyond every item. */
-    static final ItemId END = new ItemId(Long.MAX_VALUE, 0);
+    static final ItemId MAX_ITEM_ID = new ItemId(Long.MAX_VALUE, 0);
 
     private final ConsensusFault fault;
 
@@ -44,18 +44,18 @@ final class ConsensusFaultInjector {
         this.fault = fault;
     }
 
-    boolean sendsEarly() {
+    boolean sendsBeforePersist() {
         return fault == ConsensusFault.SENDS_BEFORE_PERSIST;
     }
 
     /** What a disk holds that was empty. */
-    DurableState born(DurableState state) {
+    DurableState alterFreshState(DurableState state) {
         return fault == ConsensusFault.SKIPS_ENROLMENT ? enrolled(state) : state;
     }
 
     /** What a node finds on its disk. */
-    DurableState restarted(DurableState state) {
-        VoterState found =
+    DurableState alterRestartState(DurableState state) {
+        VoterState votes =
                 switch (state.votes()) {
                     case AcceptorState paxos ->
                             new AcceptorState(
@@ -63,33 +63,33 @@ final class ConsensusFaultInjector {
                                             ? Ballot.NONE
                                             : paxos.promised(),
                                     fault == ConsensusFault.FORGETS_VOTE ? null : paxos.accepted());
-                    case RaftState raft -> new RaftFaultInjector(fault).restarted(raft);
-                    case ZabState zab -> new ZabFaultInjector(fault).restarted(zab);
+                    case RaftState raft -> new RaftFaultInjector(fault).alterRestartState(raft);
+                    case ZabState zab -> new ZabFaultInjector(fault).alterRestartState(zab);
                     default -> state.votes();
                 };
-        return state.with(new StateWrite.Voted(found));
+        return state.with(new StateWrite.Voted(votes));
     }
 
     private static DurableState enrolled(DurableState state) {
-        SortedMap<NodeId, Long> nothing = new TreeMap<>();
+        SortedMap<NodeId, Long> noIncarnations = new TreeMap<>();
         return new DurableState(
                 state.incarnation(),
                 true,
-                nothing,
+                noIncarnations,
                 state.votes(),
                 state.snapshot(),
                 state.entries());
     }
 
     /** What is left of a disk that was lost. */
-    @Nullable DurableState wiped(DurableState lost, Snapshot initial) {
+    @Nullable DurableState stateAfterWipe(DurableState lostState, Snapshot initial) {
         return fault == ConsensusFault.VOTES_WHEN_WIPED
-                ? enrolled(DurableState.fresh(initial, lost.incarnation()))
+                ? enrolled(DurableState.fresh(initial, lostState.incarnation()))
                 : null;
     }
 
     /** What a node hears in place of a message. */
-    LogMessage heard(LogMessage message) {
+    LogMessage alterIncoming(LogMessage message) {
         return switch (message) {
             case Promise promise when fault == ConsensusFault.IGNORES_ACCEPTED ->
                     new Promise(
@@ -99,7 +99,7 @@ final class ConsensusFaultInjector {
                             promise.incarnation(),
                             null);
             case Chosen chosen
-                    when fault == ConsensusFault.MISHEARS
+                    when fault == ConsensusFault.LEARNS_WRONG_ENTRY
                             && chosen.slot().number() % 7 == 5
                             && chosen.entry() instanceof Entry.Command command ->
                     new Chosen(
@@ -107,15 +107,16 @@ final class ConsensusFaultInjector {
                             chosen.slot(),
                             chosen.ballot(),
                             new Entry.Command(command.id(), Bytes.ofText("misheard")));
-            case RaftMessage raft -> new RaftFaultInjector(fault).heard(raft);
-            case ZabMessage zab -> new ZabFaultInjector(fault).heard(zab);
+            case RaftMessage raft -> new RaftFaultInjector(fault).alterIncoming(raft);
+            case ZabMessage zab -> new ZabFaultInjector(fault).alterIncoming(zab);
             default -> message;
         };
     }
 
     /** What a node says in place of a message. */
-    LogMessage said(LogMessage message) {
-        return message instanceof Install(var snapshot) && fault == ConsensusFault.FORGETS_RECENT
+    LogMessage alterOutgoing(LogMessage message) {
+        return message instanceof Install(var snapshot)
+                        && fault == ConsensusFault.SNAPSHOT_OMITS_PROPOSAL_IDS
                 ? new Install(
                         new Snapshot(
                                 snapshot.generation(),
@@ -127,13 +128,14 @@ final class ConsensusFaultInjector {
     }
 
     /** What follows from a request in place of a rejection. */
-    Effects answering(LogMessage request, NodeId asker, long incarnation, Effects effects) {
+    Effects alterReply(LogMessage request, NodeId requester, long incarnation, Effects effects) {
         if (fault == ConsensusFault.NONE) {
             return effects;
         }
-        List<LogMessage> said = effects.then().sends().stream().map(Effects.Send::message).toList();
-        DiskIdentity signature = new DiskIdentity(incarnation, true);
-        LogMessage consent =
+        List<LogMessage> replies =
+                effects.afterPersist().sends().stream().map(Effects.Send::message).toList();
+        DiskIdentity diskIdentity = new DiskIdentity(incarnation, true);
+        LogMessage forgedGrant =
                 switch (request) {
                     case Accept accept when fault == ConsensusFault.ACCEPTS_BELOW_PROMISE ->
                             new Accepted(
@@ -149,27 +151,27 @@ final class ConsensusFaultInjector {
                                     incarnation,
                                     confirm.round());
                     case RaftMessage raft ->
-                            new RaftFaultInjector(fault).consent(raft, said, signature);
+                            new RaftFaultInjector(fault).forgeGrant(raft, replies, diskIdentity);
                     case ZabMessage zab ->
-                            new ZabFaultInjector(fault).consent(zab, said, signature);
+                            new ZabFaultInjector(fault).forgeGrant(zab, replies, diskIdentity);
                     default -> null;
                 };
-        boolean granted = said.stream().anyMatch(CountedResponse.class::isInstance);
-        return consent == null || granted
+        boolean granted = replies.stream().anyMatch(CountedResponse.class::isInstance);
+        return forgedGrant == null || granted
                 ? effects
                 : new Effects(
-                        effects.persist(),
-                        new Effects.Then(
-                                List.of(new Effects.Send(asker, consent)),
-                                effects.then().notices(),
-                                effects.then().events()));
+                        effects.writes(),
+                        new Effects.AfterPersist(
+                                List.of(new Effects.Send(requester, forgedGrant)),
+                                effects.afterPersist().notifications(),
+                                effects.afterPersist().events()));
     }
 
     /** What a proposer is told. */
-    LogNotification told(LogNotification notice) {
-        return notice instanceof ProposalOutcome.Unknown(var id)
-                        && fault == ConsensusFault.DENIES_UNKNOWN
+    LogNotification alterNotification(LogNotification notification) {
+        return notification instanceof ProposalOutcome.Unknown(var id)
+                        && fault == ConsensusFault.REPORTS_UNKNOWN_AS_INEFFECTIVE
                 ? new ProposalOutcome.Ineffective(id)
-                : notice;
+                : notification;
     }
 }

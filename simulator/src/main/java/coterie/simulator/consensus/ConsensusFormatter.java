@@ -31,16 +31,16 @@ final class ConsensusFormatter {
 
     static String of(Voters voters) {
         return voters.nodes().stream()
-                .map(node -> node + word(voters.incarnationOf(node)))
+                .map(node -> node + incarnationSuffix(voters.incarnationOf(node)))
                 .collect(Collectors.joining(" ", "{", "}"));
     }
 
-    private static String word(long incarnation) {
-        return incarnation == Voters.UNKNOWN ? ":?" : ":" + incarnationOf(incarnation);
+    private static String incarnationSuffix(long incarnation) {
+        return incarnation == Voters.UNKNOWN_INCARNATION ? ":?" : ":" + abbreviate(incarnation);
     }
 
     /** Two hexadecimal digits of it. */
-    static String incarnationOf(long incarnation) {
+    static String abbreviate(long incarnation) {
         return String.format(Locale.ROOT, "%02x", incarnation & 0xff);
     }
 
@@ -56,7 +56,7 @@ final class ConsensusFormatter {
                 + " "
                 + switch (message) {
                     case PaxosMessage paxos -> details(paxos);
-                    case MemberMessage ofAll -> details(ofAll);
+                    case MemberMessage memberMessage -> details(memberMessage);
                     default -> HistoryFormatter.details(message);
                 };
     }
@@ -65,12 +65,12 @@ final class ConsensusFormatter {
         return switch (message) {
             case PaxosMessage.Prepare m -> m.ballot() + " from slot " + m.slot();
             case PaxosMessage.Promise m -> m.ballot() + ", " + of(m.accepted());
-            case PaxosMessage.Accept m -> at(m) + " " + of(m.entry());
-            case PaxosMessage.Accepted m -> at(m);
+            case PaxosMessage.Accept m -> ballotAndSlot(m) + " " + of(m.entry());
+            case PaxosMessage.Accepted m -> ballotAndSlot(m);
             case PaxosMessage.Confirm m -> m.ballot().toString();
             case PaxosMessage.Confirmed m -> m.ballot().toString();
             case PaxosMessage.Refuse m -> m.ballot() + ", promised " + m.promised();
-            case PaxosMessage.Unadmitted m -> "as " + incarnationOf(m.incarnation());
+            case PaxosMessage.Unadmitted m -> "as " + abbreviate(m.incarnation());
             case PaxosMessage.Chosen m -> "slot " + m.slot() + " " + of(m.entry());
         };
     }
@@ -88,23 +88,24 @@ final class ConsensusFormatter {
                                             "from slot " + m.slot() + " [",
                                             "], next " + m.next()));
             case MemberMessage.Install m -> "slot " + m.snapshot().slot();
-            case MemberMessage.Enrol m -> "as " + incarnationOf(m.incarnation());
-            case MemberMessage.Enrolled m -> "as " + incarnationOf(m.incarnation());
+            case MemberMessage.Enrol m -> "as " + abbreviate(m.incarnation());
+            case MemberMessage.Enrolled m -> "as " + abbreviate(m.incarnation());
             case MemberMessage.Superseded m -> "by generation " + m.generation();
         };
     }
 
-    private static String at(PaxosMessage.PaxosRequest request) {
+    private static String ballotAndSlot(PaxosMessage.PaxosRequest request) {
         return request.ballot() + " slot " + request.slot();
     }
 
-    private static String at(PaxosMessage.PaxosResponse answer) {
-        return answer.ballot() + " slot " + answer.slot();
+    private static String ballotAndSlot(PaxosMessage.PaxosResponse response) {
+        return response.ballot() + " slot " + response.slot();
     }
 
     static String of(StateWrite record) {
         return switch (record) {
-            case StateWrite.Began began -> "began in generation " + began.state().generation();
+            case StateWrite.StateReplaced replaced ->
+                    "began in generation " + replaced.state().generation();
             case StateWrite.Voted(AcceptorState(var promised, var vote))
                     when vote != null && vote.ballot().equals(promised) ->
                     "accepted " + vote.ballot() + " slot " + vote.slot() + " " + of(vote.entry());
@@ -113,26 +114,28 @@ final class ConsensusFormatter {
             case StateWrite.Chosen(var slot, var entry) -> "chosen slot " + slot + " " + of(entry);
             case StateWrite.Snapshotted(var snapshot, var keptFrom) ->
                     "snapshot of slot " + snapshot.slot() + ", entries from " + keptFrom;
-            case StateWrite.Noted(var initialMember, var incarnation) ->
-                    "noted " + initialMember + " as " + incarnationOf(incarnation);
+            case StateWrite.IncarnationSeen(var initialMember, var incarnation) ->
+                    "noted " + initialMember + " as " + abbreviate(incarnation);
             case StateWrite.Enrolled() -> "enrolled";
         };
     }
 
-    static String of(LogNotification notice) {
-        return switch (notice) {
+    static String of(LogNotification notification) {
+        return switch (notification) {
             case LogNotification.Learned learned ->
                     "learns slot "
                             + learned.slot()
                             + " "
                             + of(learned.entry())
                             + (learned.effective() ? "" : ", void");
-            case LogNotification.Installed installed -> "has the state of slot " + installed.slot();
+            case LogNotification.SnapshotInstalled installed ->
+                    "has the state of slot " + installed.slot();
             case LogNotification.LeadershipConfirmed confirmed ->
                     "surely leads in " + confirmed.term();
             case ProposalOutcome.Decided decided -> "its proposal stands in slot " + decided.slot();
             case ProposalOutcome.Ineffective _ -> "its proposal has no effect";
-            case ProposalOutcome.Refused rejected -> "its proposal is refused: " + rejected.cause();
+            case ProposalOutcome.Rejected rejected ->
+                    "its proposal is refused: " + rejected.cause();
             case ProposalOutcome.Unknown _ -> "its proposal may or may not have an effect";
         };
     }

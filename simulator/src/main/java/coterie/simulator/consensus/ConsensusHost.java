@@ -30,16 +30,16 @@ final class ConsensusHost {
     private final boolean initialMember;
     private final ConsensusCluster cluster;
     private final SplittableRandom random;
-    private final ConsensusObserver witness;
-    private final ConsensusFaultInjector sabotage;
-    private final Deque<Effects> waiting = new ArrayDeque<>();
+    private final ConsensusObserver observer;
+    private final ConsensusFaultInjector faults;
+    private final Deque<Effects> pendingEffects = new ArrayDeque<>();
     private long syncNanos = 1;
-    private boolean steadySync;
+    private boolean constantSyncTime;
     private @Nullable DurableState disk;
     private @Nullable LogNode node;
-    private RecordingStateMachine ledger;
-    private int life;
-    private long syncs;
+    private RecordingStateMachine stateMachine;
+    private int runId;
+    private long syncCount;
     private long pausedUntilNanos;
 
     ConsensusHost(
@@ -47,14 +47,14 @@ final class ConsensusHost {
             boolean initialMember,
             ConsensusCluster cluster,
             SplittableRandom random,
-            ConsensusObserver witness) {
+            ConsensusObserver observer) {
         this.self = self;
         this.initialMember = initialMember;
         this.cluster = cluster;
         this.random = random;
-        this.witness = witness;
-        this.sabotage = new ConsensusFaultInjector(cluster.fault);
-        this.ledger = new RecordingStateMachine(cluster.members);
+        this.observer = observer;
+        this.faults = new ConsensusFaultInjector(cluster.fault);
+        this.stateMachine = new RecordingStateMachine(cluster.members);
     }
 
     NodeId self() {
@@ -62,9 +62,9 @@ final class ConsensusHost {
     }
 
     /** How long a write takes, at most or always. */
-    void disk(long nanos, boolean steady) {
+    void setSyncTime(long nanos, boolean isConstant) {
         syncNanos = nanos;
-        steadySync = steady;
+        constantSyncTime = isConstant;
     }
 
     @Nullable DurableState disk() {
@@ -84,59 +84,59 @@ final class ConsensusHost {
         return node != null;
     }
 
-    long syncs() {
-        return syncs;
+    long syncCount() {
+        return syncCount;
     }
 
-    RecordingStateMachine ledger() {
-        return ledger;
+    RecordingStateMachine stateMachine() {
+        return stateMachine;
     }
 
     void start() {
         if (node != null) {
             return;
         }
-        witness.happened(self, disk == null ? "starts with an empty disk" : "starts");
+        observer.onHostAction(self, disk == null ? "starts with an empty disk" : "starts");
         DurableState state = disk;
         if (state == null) {
             long incarnation = DurableState.newIncarnation(random);
             state =
                     DurableState.fresh(
-                            initialMember ? cluster.initial : Snapshot.NOTHING, incarnation);
-            state = sabotage.born(state);
+                            initialMember ? cluster.initialSnapshot : Snapshot.EMPTY, incarnation);
+            state = faults.alterFreshState(state);
         }
-        state = sabotage.restarted(state);
+        state = faults.alterRestartState(state);
         disk = state;
-        ledger = new RecordingStateMachine(cluster.members);
+        stateMachine = new RecordingStateMachine(cluster.members);
         pausedUntilNanos = cluster.time.nanos();
         node =
                 new LogNode(
                         cluster.protocol,
                         self,
                         state,
-                        ledger,
+                        stateMachine,
                         cluster.settings,
                         random.split(),
                         cluster.time.nanos());
-        int thisLife = ++life;
-        cluster.time.later(1 + random.nextLong(TICK_NANOS), () -> tick(thisLife));
+        int currentRunId = ++runId;
+        cluster.time.schedule(1 + random.nextLong(TICK_NANOS), () -> tick(currentRunId));
     }
 
-    private void tick(int ofLife) {
-        if (ofLife == life) {
-            whenAwake(() -> {
+    private void tick(int scheduledRunId) {
+        if (scheduledRunId == runId) {
+            runWhenResumed(() -> {
                 if (node != null && node.isJoining()) {
-                    NodeId peer = anybodyElse();
-                    act(running -> running.catchUp(peer, cluster.time.nanos()));
+                    NodeId peer = randomPeer();
+                    process(logNode -> logNode.catchUp(peer, cluster.time.nanos()));
                 }
-                act(running -> running.tick(cluster.time.nanos()));
+                process(logNode -> logNode.tick(cluster.time.nanos()));
             });
             long delay = Math.max(TICK_NANOS, pausedUntilNanos - cluster.time.nanos());
-            cluster.time.later(delay, () -> tick(ofLife));
+            cluster.time.schedule(delay, () -> tick(scheduledRunId));
         }
     }
 
-    private NodeId anybodyElse() {
+    private NodeId randomPeer() {
         List<NodeId> others =
                 cluster.members.stream().filter(member -> !member.equals(self)).toList();
         return others.get(random.nextInt(others.size()));
@@ -144,20 +144,20 @@ final class ConsensusHost {
 
     /** Stands still: whatever comes meanwhile is met when it goes on. */
     void pause(long nanos) {
-        witness.happened(self, "stands still");
+        observer.onHostAction(self, "stands still");
         pausedUntilNanos = cluster.time.nanos() + nanos;
     }
 
-    private void whenAwake(Runnable task) {
-        int ofLife = life;
+    private void runWhenResumed(Runnable task) {
+        int scheduledRunId = runId;
         if (cluster.time.nanos() >= pausedUntilNanos) {
             task.run();
         } else {
-            cluster.time.later(
+            cluster.time.schedule(
                     pausedUntilNanos - cluster.time.nanos(),
                     () -> {
-                        if (ofLife == life) {
-                            whenAwake(task);
+                        if (scheduledRunId == runId) {
+                            runWhenResumed(task);
                         }
                     });
         }
@@ -168,67 +168,67 @@ final class ConsensusHost {
         if (node == null) {
             return;
         }
-        Effects writing = waiting.peekFirst();
-        if (writing != null) {
-            int written = random.nextInt(writing.persist().size() + 1);
-            writing.persist().subList(0, written).forEach(this::store);
+        Effects inProgress = pendingEffects.peekFirst();
+        if (inProgress != null) {
+            int durableCount = random.nextInt(inProgress.writes().size() + 1);
+            inProgress.writes().subList(0, durableCount).forEach(this::store);
         }
-        waiting.clear();
+        pendingEffects.clear();
         node = null;
-        life++;
-        witness.happened(self, "crashes");
+        runId++;
+        observer.onHostAction(self, "crashes");
     }
 
     /** Loses its disk; it must not run. */
     void wipe() {
-        witness.happened(self, "loses its disk");
-        disk = disk == null ? null : sabotage.wiped(disk, cluster.initial);
+        observer.onHostAction(self, "loses its disk");
+        disk = disk == null ? null : faults.stateAfterWipe(disk, cluster.initialSnapshot);
     }
 
-    void hear(NodeId from, LogMessage message) {
+    void receive(NodeId from, LogMessage message) {
         if (node != null) {
-            whenAwake(() -> {
-                LogMessage heard = sabotage.heard(message);
-                act(running ->
-                        sabotage.answering(
-                                heard,
+            runWhenResumed(() -> {
+                LogMessage incoming = faults.alterIncoming(message);
+                process(logNode ->
+                        faults.alterReply(
+                                incoming,
                                 from,
-                                running.incarnationOf(self),
-                                running.receive(from, heard, cluster.time.nanos())));
+                                logNode.incarnationOf(self),
+                                logNode.receive(from, incoming, cluster.time.nanos())));
             });
         }
     }
 
     void propose(Function<LogNode, @Nullable Entry> proposal, long timeoutNanos) {
-        LogNode running = node;
-        Entry entry = running == null ? null : proposal.apply(running);
+        LogNode logNode = node;
+        Entry entry = logNode == null ? null : proposal.apply(logNode);
         if (entry != null) {
-            witness.happened(self, "proposes " + ConsensusFormatter.of(entry));
-            act(proposer -> proposer.propose(entry, timeoutNanos, cluster.time.nanos()));
+            observer.onHostAction(self, "proposes " + ConsensusFormatter.of(entry));
+            process(proposer -> proposer.propose(entry, timeoutNanos, cluster.time.nanos()));
         }
     }
 
-    void confirm() {
-        act(running -> running.confirm(cluster.time.nanos()));
+    void confirmLeadership() {
+        process(logNode -> logNode.confirmLeadership(cluster.time.nanos()));
     }
 
-    private void act(Function<LogNode, Effects> input) {
-        LogNode running = node;
-        if (running == null) {
+    private void process(Function<LogNode, Effects> input) {
+        LogNode logNode = node;
+        if (logNode == null) {
             return;
         }
-        boolean led = running.isLeading();
+        boolean wasLeading = logNode.isLeading();
         Effects effects;
         try {
-            effects = input.apply(running);
-        } catch (RuntimeException impossible) {
-            witness.broke(self, impossible);
+            effects = input.apply(logNode);
+        } catch (RuntimeException failure) {
+            observer.onException(self, failure);
             crash();
             return;
         }
-        for (LogNotification notice : effects.then().notices()) {
-            if (led && notice instanceof LogNotification.Learned learned) {
-                witness.decided(self, learned);
+        for (LogNotification notification : effects.afterPersist().notifications()) {
+            if (wasLeading && notification instanceof LogNotification.Learned learned) {
+                observer.onDecided(self, learned);
             }
         }
         if (!effects.isEmpty()) {
@@ -237,36 +237,36 @@ final class ConsensusHost {
     }
 
     private void enqueue(Effects effects) {
-        if (sabotage.sendsEarly()) {
-            carryOut(effects.then());
+        if (faults.sendsBeforePersist()) {
+            execute(effects.afterPersist());
         }
-        waiting.addLast(effects);
-        if (waiting.size() == 1) {
-            write();
+        pendingEffects.addLast(effects);
+        if (pendingEffects.size() == 1) {
+            persistNext();
         }
     }
 
-    private void write() {
-        while (!waiting.isEmpty() && waiting.getFirst().persist().isEmpty()) {
-            Effects.Then then = waiting.removeFirst().then();
-            if (!sabotage.sendsEarly()) {
-                carryOut(then);
+    private void persistNext() {
+        while (!pendingEffects.isEmpty() && pendingEffects.getFirst().writes().isEmpty()) {
+            Effects.AfterPersist afterPersist = pendingEffects.removeFirst().afterPersist();
+            if (!faults.sendsBeforePersist()) {
+                execute(afterPersist);
             }
         }
-        if (!waiting.isEmpty()) {
-            int ofLife = life;
-            long delay = steadySync ? syncNanos : 1 + random.nextLong(syncNanos);
-            cluster.time.later(
+        if (!pendingEffects.isEmpty()) {
+            int scheduledRunId = runId;
+            long delay = constantSyncTime ? syncNanos : 1 + random.nextLong(syncNanos);
+            cluster.time.schedule(
                     delay,
                     () -> {
-                        if (ofLife == life) {
-                            Effects written = waiting.removeFirst();
-                            written.persist().forEach(this::store);
-                            syncs++;
-                            if (!sabotage.sendsEarly()) {
-                                carryOut(written.then());
+                        if (scheduledRunId == runId) {
+                            Effects persisted = pendingEffects.removeFirst();
+                            persisted.writes().forEach(this::store);
+                            syncCount++;
+                            if (!faults.sendsBeforePersist()) {
+                                execute(persisted.afterPersist());
                             }
-                            write();
+                            persistNext();
                         }
                     });
         }
@@ -276,24 +276,24 @@ final class ConsensusHost {
         DurableState state = disk;
         if (state != null) {
             disk = state.with(write);
-            witness.stored(self, (StateWrite) write);
+            observer.onStored(self, (StateWrite) write);
         }
     }
 
-    private void carryOut(Effects.Then then) {
-        then.events().forEach(event -> witness.counted(self, (LogEvent) event));
-        for (LogNotification notice : then.notices()) {
-            witness.noticed(self, sabotage.told(notice), ledger);
+    private void execute(Effects.AfterPersist afterPersist) {
+        afterPersist.events().forEach(event -> observer.onEvent(self, (LogEvent) event));
+        for (LogNotification notification : afterPersist.notifications()) {
+            observer.onNotification(self, faults.alterNotification(notification), stateMachine);
         }
-        for (Effects.Send send : then.sends()) {
-            LogMessage message = sabotage.said(send.message());
+        for (Effects.Send send : afterPersist.sends()) {
+            LogMessage message = faults.alterOutgoing(send.message());
             if (send.to().equals(self)) {
-                int ofLife = life;
-                cluster.time.later(
+                int scheduledRunId = runId;
+                cluster.time.schedule(
                         0,
                         () -> {
-                            if (ofLife == life) {
-                                hear(self, message);
+                            if (scheduledRunId == runId) {
+                                receive(self, message);
                             }
                         });
             } else {

@@ -24,42 +24,43 @@ final class ConsensusNemesis {
 
     private final ConsensusScenario scenario;
     private final ConsensusCluster cluster;
-    private final ConsensusChecker judge;
+    private final ConsensusChecker checker;
     private final SplittableRandom random;
-    private int commands;
+    private int commandCount;
     private int wipesLeft;
     private long lastWipeNanos;
 
     ConsensusNemesis(
             ConsensusScenario scenario,
             ConsensusCluster cluster,
-            ConsensusChecker judge,
+            ConsensusChecker checker,
             SplittableRandom random) {
         this.scenario = scenario;
         this.cluster = cluster;
-        this.judge = judge;
+        this.checker = checker;
         this.random = random;
         this.wipesLeft = scenario.wipes();
-        this.lastWipeNanos = -scenario.troubleNanos();
+        this.lastWipeNanos = -scenario.failurePhaseNanos();
     }
 
     void begin() {
         for (ConsensusHost host : cluster.hosts()) {
-            host.disk(scenario.syncNanos(), false);
-            boolean late = random.nextInt(5) == 0;
-            cluster.time.later(
-                    late ? random.nextLong(3_000 * ConsensusScenario.MILLIS) : 0, host::start);
+            host.setSyncTime(scenario.syncNanos(), false);
+            boolean startsLate = random.nextInt(5) == 0;
+            cluster.time.schedule(
+                    startsLate ? random.nextLong(3_000 * ConsensusScenario.MILLIS) : 0,
+                    host::start);
         }
-        next();
+        scheduleNextAction();
     }
 
-    private void next() {
-        cluster.time.later(
-                1 + random.nextLong(scenario.paceNanos()),
+    private void scheduleNextAction() {
+        cluster.time.schedule(
+                1 + random.nextLong(scenario.maxFailureIntervalNanos()),
                 () -> {
-                    if (cluster.time.nanos() < scenario.troubleNanos()) {
-                        trouble(anyHost());
-                        next();
+                    if (cluster.time.nanos() < scenario.failurePhaseNanos()) {
+                        performRandomAction(anyHost());
+                        scheduleNextAction();
                     }
                 });
     }
@@ -69,15 +70,15 @@ final class ConsensusNemesis {
         return hosts.get(random.nextInt(hosts.size()));
     }
 
-    private void trouble(ConsensusHost host) {
+    private void performRandomAction(ConsensusHost host) {
         switch (random.nextInt(16)) {
             case 0, 1 -> crash(host);
             case 2 -> host.pause(random.nextLong(2_500 * ConsensusScenario.MILLIS));
-            case 3, 4 -> cut();
-            case 5, 6 -> cluster.cutOff(Set.of());
+            case 3, 4 -> partitionRandomly();
+            case 5, 6 -> cluster.partition(Set.of());
             case 7, 8 -> wipe(host);
-            case 9, 10 -> host.propose(this::otherVoters, TIMEOUT_NANOS);
-            case 11 -> host.confirm();
+            case 9, 10 -> host.propose(this::randomVoterChange, TIMEOUT_NANOS);
+            case 11 -> host.confirmLeadership();
             default -> {
                 for (int i = random.nextInt(4); i >= 0; i--) {
                     propose(host, TIMEOUT_NANOS);
@@ -91,8 +92,9 @@ final class ConsensusNemesis {
         if (node == null) {
             return null;
         }
-        Entry.Command command = new Entry.Command(node.nextId(), Bytes.ofText("c" + commands++));
-        judge.proposes(command);
+        Entry.Command command =
+                new Entry.Command(node.newProposalId(), Bytes.ofText("c" + commandCount++));
+        checker.recordProposal(command);
         host.propose(_ -> command, timeoutNanos);
         return command;
     }
@@ -100,19 +102,20 @@ final class ConsensusNemesis {
     private void crash(ConsensusHost host) {
         if (host.isUp()) {
             host.crash();
-            long most = random.nextBoolean() ? 20 : 2_000;
-            cluster.time.later(random.nextLong(most * ConsensusScenario.MILLIS), host::start);
+            long maxDowntimeMillis = random.nextBoolean() ? 20 : 2_000;
+            cluster.time.schedule(
+                    random.nextLong(maxDowntimeMillis * ConsensusScenario.MILLIS), host::start);
         }
     }
 
-    private void cut() {
-        Set<NodeId> some = new TreeSet<>();
+    private void partitionRandomly() {
+        Set<NodeId> isolated = new TreeSet<>();
         for (NodeId member : cluster.members) {
             if (random.nextBoolean()) {
-                some.add(member);
+                isolated.add(member);
             }
         }
-        cluster.cutOff(some);
+        cluster.partition(isolated);
     }
 
     /**
@@ -120,19 +123,23 @@ final class ConsensusNemesis {
      * founded the log: it would found another.
      */
     private void wipe(ConsensusHost host) {
-        boolean rested = cluster.time.nanos() - lastWipeNanos > 2 * TIMEOUT_NANOS;
+        boolean cooldownElapsed = cluster.time.nanos() - lastWipeNanos > 2 * TIMEOUT_NANOS;
         boolean onlyInitialMember = scenario.initialMembers() == 1;
-        if (wipesLeft > 0 && !onlyInitialMember && rested && isWhole() && voters().size() >= 3) {
+        if (wipesLeft > 0
+                && !onlyInitialMember
+                && cooldownElapsed
+                && areVoterDisksIntact()
+                && voters().size() >= 3) {
             wipesLeft--;
             lastWipeNanos = cluster.time.nanos();
             host.crash();
             host.wipe();
-            cluster.time.later(random.nextLong(1_000 * ConsensusScenario.MILLIS), host::start);
+            cluster.time.schedule(random.nextLong(1_000 * ConsensusScenario.MILLIS), host::start);
         }
     }
 
     /** Whether every voter's disk is the one that was admitted, or none has been yet. */
-    private boolean isWhole() {
+    private boolean areVoterDisksIntact() {
         Voters voters = voters();
         return voters.isBootstrapping()
                 ? lastWipeNanos < 0
@@ -149,14 +156,14 @@ final class ConsensusNemesis {
                 .filter(ConsensusHost::isUp)
                 .map(ConsensusHost::node)
                 .filter(node -> node != null && !node.isJoining())
-                .max(Comparator.comparing(LogNode::next))
+                .max(Comparator.comparing(LogNode::nextSlot))
                 .map(LogNode::voters)
-                .orElse(Voters.NOBODY);
+                .orElse(Voters.EMPTY);
     }
 
     /** Some others, as many or two more or less, as far as the node knows them. */
-    private @Nullable Entry otherVoters(LogNode node) {
-        if (node.isJoining() || !LogSlot.FIRST.isBefore(node.next())) {
+    private @Nullable Entry randomVoterChange(LogNode node) {
+        if (node.isJoining() || !LogSlot.FIRST.isBefore(node.nextSlot())) {
             return null;
         }
         Voters before = node.voters();
@@ -167,13 +174,16 @@ final class ConsensusNemesis {
         }
         for (NodeId member : cluster.members) {
             long incarnation = node.incarnationOf(member);
-            if (!before.contains(member) && incarnation != Voters.UNKNOWN && after.size() < size) {
+            if (!before.contains(member)
+                    && incarnation != Voters.UNKNOWN_INCARNATION
+                    && after.size() < size) {
                 after = after.with(member, incarnation);
             }
         }
-        boolean enough = after.size() == size && size >= Math.min(3, scenario.initialMembers());
-        return enough && !after.equals(before)
-                ? new Entry.ChangeVoters(node.nextId(), before, after)
+        boolean hasValidSize =
+                after.size() == size && size >= Math.min(3, scenario.initialMembers());
+        return hasValidSize && !after.equals(before)
+                ? new Entry.ChangeVoters(node.newProposalId(), before, after)
                 : null;
     }
 }

@@ -10,23 +10,24 @@ import coterie.ring.NodeId;
 interface ConsensusObserver {
 
     /** A leader has worked this out; it may not be on its disk yet. */
-    default void decided(NodeId node, LogNotification.Learned chosen) {}
+    default void onDecided(NodeId node, LogNotification.Learned chosen) {}
 
     /** A message left. */
-    void sent(NodeId from, NodeId to, LogMessage message, boolean lost);
+    void onSent(NodeId from, NodeId to, LogMessage message, boolean lost);
 
     /** A node's disk has this. */
-    default void stored(NodeId node, StateWrite record) {}
+    default void onStored(NodeId node, StateWrite record) {}
 
     /** A node was told this. */
-    void noticed(NodeId node, LogNotification notice, RecordingStateMachine ledger);
+    void onNotification(
+            NodeId node, LogNotification notification, RecordingStateMachine stateMachine);
 
     /** A node counted this. */
-    default void counted(NodeId node, LogEvent event) {}
+    default void onEvent(NodeId node, LogEvent event) {}
 
     /** Something was done to a node, or it did something by itself. */
-    default void happened(NodeId node, String what) {}
+    default void onHostAction(NodeId node, String description) {}
 
     /** A node has stopped: something was impossible. */
-    void broke(NodeId node, RuntimeException why);
+    void onException(NodeId node, RuntimeException cause);
 }

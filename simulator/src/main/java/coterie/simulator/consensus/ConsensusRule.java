@@ -9,11 +9,11 @@ enum ConsensusRule {
     /** A command is applied once, however often it was chosen. */
     APPLIED_ONCE,
     /** What a proposer was told became of its proposal is what became of it. */
-    OUTCOMES_ARE_TRUE,
+    REPORTED_OUTCOMES_ARE_CORRECT,
     /** A leader whose ballot was confirmed since some time knows all that was chosen before. */
-    NO_LEADER_IS_DECEIVED,
+    CONFIRMED_LEADER_IS_CURRENT,
     /** Once the network is quiet, what is proposed is chosen and everybody learns it. */
     PROGRESS_IS_MADE,
     /** No node finds that the impossible has happened. */
-    NO_NODE_BREAKS
+    NO_NODE_THROWS
 }

@@ -9,24 +9,24 @@ import java.util.SplittableRandom;
  * @param seed the seed of all random choices
  * @param initialMembers the number of initial members
  * @param joiners the number of nodes that join later
- * @param loss the share of messages that are lost
- * @param slowestNanos the maximum message delay; messages can be reordered
+ * @param lossRate the share of messages that are lost
+ * @param maxDelayNanos the maximum message delay; messages can be reordered
  * @param syncNanos the maximum duration of a disk write
  * @param wipes how many disks are lost
- * @param troubleNanos how long failures are injected
- * @param paceNanos the maximum interval between two failures
+ * @param failurePhaseNanos how long failures are injected
+ * @param maxFailureIntervalNanos the maximum interval between two failures
  */
 record ConsensusScenario(
         LogProtocol protocol,
         long seed,
         int initialMembers,
         int joiners,
-        double loss,
-        long slowestNanos,
+        double lossRate,
+        long maxDelayNanos,
         long syncNanos,
         int wipes,
-        long troubleNanos,
-        long paceNanos,
+        long failurePhaseNanos,
+        long maxFailureIntervalNanos,
         ConsensusFault fault) {
 
     static final long MILLIS = 1_000_000;

@@ -15,8 +15,8 @@ import java.util.SplittableRandom;
  */
 final class ConsensusSimulation {
 
-    private static final long REST_NANOS = 7_000 * ConsensusScenario.MILLIS;
-    private static final long LAST_NANOS = 4_000 * ConsensusScenario.MILLIS;
+    private static final long RECOVERY_NANOS = 7_000 * ConsensusScenario.MILLIS;
+    private static final long FINAL_PROPOSAL_TIMEOUT_NANOS = 4_000 * ConsensusScenario.MILLIS;
 
     private ConsensusSimulation() {}
 
@@ -28,7 +28,7 @@ final class ConsensusSimulation {
      */
     record Result(
             List<String> violations,
-            Set<ConsensusRule> broken,
+            Set<ConsensusRule> violatedRules,
             Set<LogEvent> events,
             long hash,
             long slots) {}
@@ -36,7 +36,7 @@ final class ConsensusSimulation {
     static Result run(ConsensusScenario scenario) {
         SplittableRandom random = new SplittableRandom(scenario.seed());
         VirtualTime time = new VirtualTime();
-        ConsensusChecker judge = new ConsensusChecker(time::nanos);
+        ConsensusChecker checker = new ConsensusChecker(time::nanos);
         ConsensusCluster cluster =
                 new ConsensusCluster(
                         scenario.protocol(),
@@ -46,32 +46,37 @@ final class ConsensusSimulation {
                         ConsensusScenario.SETTINGS,
                         scenario.fault(),
                         random,
-                        judge);
-        ConsensusNemesis nemesis = new ConsensusNemesis(scenario, cluster, judge, random.split());
+                        checker);
+        ConsensusNemesis nemesis = new ConsensusNemesis(scenario, cluster, checker, random.split());
 
-        cluster.network(scenario.loss(), 100_000, scenario.slowestNanos());
+        cluster.configureNetwork(scenario.lossRate(), 100_000, scenario.maxDelayNanos());
         nemesis.begin();
-        time.advance(scenario.troubleNanos());
+        time.advanceNanos(scenario.failurePhaseNanos());
 
-        cluster.network(0, 500_000, 5 * ConsensusScenario.MILLIS);
-        cluster.cutOff(Set.of());
+        cluster.configureNetwork(0, 500_000, 5 * ConsensusScenario.MILLIS);
+        cluster.partition(Set.of());
         cluster.hosts().forEach(ConsensusHost::start);
-        time.advance(REST_NANOS);
-        List<ProposalId> last = new ArrayList<>();
+        time.advanceNanos(RECOVERY_NANOS);
+        List<ProposalId> finalProposals = new ArrayList<>();
         for (ConsensusHost host : cluster.hosts()) {
-            Entry.Command command = nemesis.propose(host, LAST_NANOS);
+            Entry.Command command = nemesis.propose(host, FINAL_PROPOSAL_TIMEOUT_NANOS);
             if (command != null) {
-                last.add(command.id());
+                finalProposals.add(command.id());
             }
         }
-        time.advance(LAST_NANOS);
-        judge.close(cluster.hosts(), last);
+        time.advanceNanos(FINAL_PROPOSAL_TIMEOUT_NANOS);
+        checker.checkFinalState(cluster.hosts(), finalProposals);
         long slots =
                 cluster.hosts().stream()
                         .map(ConsensusHost::node)
-                        .mapToLong(node -> node == null ? 0 : node.next().number() - 1)
+                        .mapToLong(node -> node == null ? 0 : node.nextSlot().number() - 1)
                         .max()
                         .orElse(0);
-        return new Result(judge.violations(), judge.broken(), judge.events(), judge.hash(), slots);
+        return new Result(
+                checker.violations(),
+                checker.violatedRules(),
+                checker.events(),
+                checker.hash(),
+                slots);
     }
 }

@@ -30,12 +30,12 @@ final class ConsensusTranscript implements ConsensusObserver {
 
     private final VirtualTime time = new VirtualTime();
     private final ConsensusCluster cluster;
-    private final ConsensusChecker judge = new ConsensusChecker(time::nanos);
-    private final Map<String, LogMessage> lastOfKind = new TreeMap<>();
+    private final ConsensusChecker checker = new ConsensusChecker(time::nanos);
+    private final Map<String, LogMessage> lastMessageByLinkAndType = new TreeMap<>();
     private final List<ProtocolTrace.Step> steps = new ArrayList<>();
-    private final Map<String, Runnable> hidden = new TreeMap<>();
+    private final Map<String, Runnable> hiddenHeartbeats = new TreeMap<>();
     private boolean recording;
-    private long beganNanos;
+    private long recordingStartNanos;
 
     /**
      * Founders of whom n1 leads, since it was there first, and others that have yet to be made
@@ -57,79 +57,80 @@ final class ConsensusTranscript implements ConsensusObserver {
                         fault,
                         new SplittableRandom(seed),
                         this);
-        cluster.network(0, ConsensusScenario.MILLIS, ConsensusScenario.MILLIS);
-        cluster.hosts().forEach(host -> host.disk(5 * ConsensusScenario.MILLIS, true));
+        cluster.configureNetwork(0, ConsensusScenario.MILLIS, ConsensusScenario.MILLIS);
+        cluster.hosts().forEach(host -> host.setSyncTime(5 * ConsensusScenario.MILLIS, true));
         cluster.host(1).start();
-        pass(2_000);
+        advanceMillis(2_000);
         cluster.hosts().forEach(ConsensusHost::start);
-        pass(3_000);
-        awaitLead(1);
+        advanceMillis(3_000);
+        awaitLeader(1);
     }
 
     ConsensusHost host(int number) {
         return cluster.host(number);
     }
 
-    ConsensusChecker judge() {
-        return judge;
+    ConsensusChecker checker() {
+        return checker;
     }
 
-    void drop(Predicate<LogMessage> some) {
-        cluster.drop(some);
+    void setDropFilter(Predicate<LogMessage> filter) {
+        cluster.setDropFilter(filter);
     }
 
-    void cutOff(int number) {
-        happened(host(number).self(), "is cut off");
-        cluster.cutOff(Set.of(host(number).self()));
+    void isolate(int number) {
+        onHostAction(host(number).self(), "is cut off");
+        cluster.partition(Set.of(host(number).self()));
     }
 
     void heal() {
-        line("", "the network is whole again");
-        cluster.cutOff(Set.of());
+        recordStep("", "the network is whole again");
+        cluster.partition(Set.of());
     }
 
     /** Lets time pass until one of these nodes leads, and returns which. */
-    int awaitLead(int... numbers) {
+    int awaitLeader(int... numbers) {
         for (int waited = 0; waited * ConsensusScenario.MILLIS < 10 * TIMEOUT_NANOS; waited++) {
             for (int number : numbers) {
                 if (Objects.requireNonNull(host(number).node()).isLeading()) {
                     return number;
                 }
             }
-            pass(1);
+            advanceMillis(1);
         }
         throw new IllegalStateException("none of " + Arrays.toString(numbers) + " leads");
     }
 
-    void record() {
+    void startRecording() {
         recording = true;
-        beganNanos = time.nanos();
+        recordingStartNanos = time.nanos();
     }
 
     /** From now on a message takes so long. */
-    void slow(long millis) {
-        cluster.network(0, millis * ConsensusScenario.MILLIS, millis * ConsensusScenario.MILLIS);
+    void setMessageDelay(long millis) {
+        cluster.configureNetwork(
+                0, millis * ConsensusScenario.MILLIS, millis * ConsensusScenario.MILLIS);
     }
 
-    void pass(long millis) {
-        time.pass(millis);
+    void advanceMillis(long millis) {
+        time.advanceMillis(millis);
     }
 
     void propose(int number, String command) {
         cluster.host(number)
                 .propose(
-                        node -> new Entry.Command(node.nextId(), Bytes.ofText(command)),
+                        node -> new Entry.Command(node.newProposalId(), Bytes.ofText(command)),
                         TIMEOUT_NANOS);
     }
 
-    void replaceVoter(int number, int old, int other) {
-        NodeId oldVoter = cluster.host(old).self();
-        NodeId newVoter = cluster.host(other).self();
+    void replaceVoter(int number, int oldNumber, int newNumber) {
+        NodeId oldVoter = cluster.host(oldNumber).self();
+        NodeId newVoter = cluster.host(newNumber).self();
         cluster.host(number)
                 .propose(
                         node ->
                                 new Entry.ChangeVoters(
-                                        node.nextId(),
+                                        node.newProposalId(),
                                         node.voters(),
                                         node.voters()
                                                 .without(oldVoter)
@@ -138,99 +139,103 @@ final class ConsensusTranscript implements ConsensusObserver {
     }
 
     /** The whole of it, under a title. */
-    ProtocolTrace play(String title) {
-        List<ProtocolTrace.Step> ending = new ArrayList<>();
+    ProtocolTrace toTrace(String title) {
+        List<ProtocolTrace.Step> finalStates = new ArrayList<>();
         for (ConsensusHost host : cluster.hosts()) {
             LogNode node = host.node();
             String state =
                     node == null
                             ? "is down"
                             : "has learned up to slot "
-                                    + (node.next().number() - 1)
+                                    + (node.nextSlot().number() - 1)
                                     + ", voters "
                                     + ConsensusFormatter.of(node.voters());
-            ending.add(ProtocolTrace.Step.untimed(host.self().value(), state));
+            finalStates.add(ProtocolTrace.Step.untimed(host.self().value(), state));
         }
-        judge.violations()
+        checker.violations()
                 .forEach(violation ->
-                        ending.add(ProtocolTrace.Step.untimed("", "BROKEN at " + violation)));
+                        finalStates.add(ProtocolTrace.Step.untimed("", "BROKEN at " + violation)));
         return new ProtocolTrace(
-                title, cluster.members.stream().map(NodeId::value).toList(), steps, ending);
+                title, cluster.members.stream().map(NodeId::value).toList(), steps, finalStates);
     }
 
-    private void line(String who, String what) {
+    private void recordStep(String participant, String text) {
         if (recording) {
-            steps.add(ProtocolTrace.Step.at(time.nanos() - beganNanos, who, null, false, what));
+            steps.add(
+                    ProtocolTrace.Step.at(
+                            time.nanos() - recordingStartNanos, participant, null, false, text));
         }
     }
 
     @Override
-    public void decided(NodeId node, LogNotification.Learned chosen) {
-        line(
+    public void onDecided(NodeId node, LogNotification.Learned chosen) {
+        recordStep(
                 node.value(),
                 "has slot " + chosen.slot() + " chosen: " + ConsensusFormatter.of(chosen.entry()));
     }
 
     @Override
-    public void sent(NodeId from, NodeId to, LogMessage message, boolean lost) {
+    public void onSent(NodeId from, NodeId to, LogMessage message, boolean lost) {
         boolean heartbeat =
                 message instanceof PaxosMessage.Confirm
                         || message instanceof PaxosMessage.Confirmed
                         || HistoryFormatter.isHeartbeat(
                                 message,
-                                lastOfKind.put(from + " " + to + message.getClass(), message));
+                                lastMessageByLinkAndType.put(
+                                        from + " " + to + message.getClass(), message));
         if (!recording) {
             return;
         }
         ProtocolTrace.Step step =
                 ProtocolTrace.Step.at(
-                        time.nanos() - beganNanos,
+                        time.nanos() - recordingStartNanos,
                         from.value(),
                         to.value(),
                         lost,
                         ConsensusFormatter.of(message));
-        int place = steps.size();
+        int index = steps.size();
         if (heartbeat) {
-            hidden.put(from + " " + to, () -> steps.add(place, step));
+            hiddenHeartbeats.put(from + " " + to, () -> steps.add(index, step));
             return;
         }
-        hidden.remove(from + " " + to);
+        hiddenHeartbeats.remove(from + " " + to);
         // A heartbeat that has found a gap is shown after all.
-        Runnable request = hidden.remove(to + " " + from);
-        if (request != null && HistoryFormatter.tellsOfGap(message)) {
-            request.run();
+        Runnable showHeartbeat = hiddenHeartbeats.remove(to + " " + from);
+        if (showHeartbeat != null && HistoryFormatter.reportsGap(message)) {
+            showHeartbeat.run();
         }
         steps.add(step);
     }
 
     @Override
-    public void stored(NodeId node, StateWrite record) {
-        line(node.value(), "stored: " + ConsensusFormatter.of(record));
+    public void onStored(NodeId node, StateWrite record) {
+        recordStep(node.value(), "stored: " + ConsensusFormatter.of(record));
     }
 
     @Override
-    public void noticed(NodeId node, LogNotification notice, RecordingStateMachine ledger) {
-        judge.noticed(node, notice, ledger);
-        if (!(notice instanceof LogNotification.LeadershipConfirmed)) {
-            line(node.value(), ConsensusFormatter.of(notice));
+    public void onNotification(
+            NodeId node, LogNotification notification, RecordingStateMachine stateMachine) {
+        checker.onNotification(node, notification, stateMachine);
+        if (!(notification instanceof LogNotification.LeadershipConfirmed)) {
+            recordStep(node.value(), ConsensusFormatter.of(notification));
         }
     }
 
     @Override
-    public void counted(NodeId node, LogEvent event) {
+    public void onEvent(NodeId node, LogEvent event) {
 
         if (event != LogEvent.STALE_ANSWER) {
-            line(node.value(), "event " + event);
+            recordStep(node.value(), "event " + event);
         }
     }
 
     @Override
-    public void happened(NodeId node, String what) {
-        line(node.value(), what);
+    public void onHostAction(NodeId node, String text) {
+        recordStep(node.value(), text);
     }
 
     @Override
-    public void broke(NodeId node, RuntimeException why) {
-        judge.broke(node, why);
+    public void onException(NodeId node, RuntimeException cause) {
+        checker.onException(node, cause);
     }
 }

@@ -11,13 +11,13 @@ import java.util.stream.IntStream;
  */
 public final class Epidemic {
     /** A node stops spreading a rumour after so many peers that knew it already. */
-    private static final int TIMEOUT = 2;
+    private static final int MAX_REDUNDANT_CONTACTS = 2;
 
     private static final long ROUND_MILLIS = 10;
     private static final int NEVER = Integer.MAX_VALUE;
 
     /** Whether the caller pushes, pulls, or does both. */
-    public enum Way {
+    public enum Direction {
         PUSH,
         PULL,
         PUSH_PULL
@@ -30,119 +30,125 @@ public final class Epidemic {
     }
 
     /** The result once all nodes have the update or none spreads it any more. */
-    public record Outcome(int rounds, long messages, int ignorant) {}
+    public record Outcome(int rounds, long messages, int uninformedNodes) {}
 
     private final Kind kind;
-    private final Way way;
-    private final ProcessSimulation stage;
+    private final Direction direction;
+    private final ProcessSimulation simulation;
     private final List<String> names;
-    private final int[] learnedIn;
-    private final int[] inVain;
+    private final int[] learnedInRound;
+    private final int[] redundantContacts;
     private int round;
 
-    public Epidemic(Kind kind, Way way, int nodes, double loss, long seed) {
+    public Epidemic(Kind kind, Direction direction, int nodes, double loss, long seed) {
         this.kind = kind;
-        this.way = way;
-        stage = new ProcessSimulation(seed, loss, 1, 1);
+        this.direction = direction;
+        simulation = new ProcessSimulation(seed, loss, 1, 1);
         names = IntStream.rangeClosed(1, nodes).mapToObj(node -> "n" + node).toList();
-        learnedIn = new int[nodes];
-        inVain = new int[nodes];
-        Arrays.fill(learnedIn, 1, nodes, NEVER);
+        learnedInRound = new int[nodes];
+        redundantContacts = new int[nodes];
+        Arrays.fill(learnedInRound, 1, nodes, NEVER);
     }
 
     /** As scenarios and tables have it. */
-    public static String name(Kind kind, Way way) {
-        return (kind + "_" + way).toLowerCase(Locale.ROOT).replace('_', '-');
+    public static String name(Kind kind, Direction direction) {
+        return (kind + "_" + direction).toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     public Outcome run() {
-        stage.note(names.getFirst(), "has news");
+        simulation.recordAction(names.getFirst(), "has news");
         for (round = 1;
-                ignorant() > 0 && IntStream.range(0, names.size()).anyMatch(this::spreads);
+                uninformedNodes() > 0
+                        && IntStream.range(0, names.size()).anyMatch(this::isSpreading);
                 round++) {
-            stage.note("", "round " + round);
+            simulation.recordAction("", "round " + round);
             for (int node = 0; node < names.size(); node++) {
-                call(node, (node + stage.random().nextInt(1, names.size())) % names.size());
+                contact(node, (node + simulation.random().nextInt(1, names.size())) % names.size());
             }
-            stage.pass(ROUND_MILLIS);
+            simulation.advanceMillis(ROUND_MILLIS);
         }
-        return new Outcome(round - 1, stage.messages(), ignorant());
+        return new Outcome(round - 1, simulation.messages(), uninformedNodes());
     }
 
-    private int ignorant() {
-        return (int) IntStream.of(learnedIn).filter(when -> when == NEVER).count();
+    private int uninformedNodes() {
+        return (int)
+                IntStream.of(learnedInRound).filter(learnedRound -> learnedRound == NEVER).count();
     }
 
-    private boolean spreads(int node) {
-        return learnedIn[node] < round && inVain[node] < TIMEOUT;
+    private boolean isSpreading(int node) {
+        return learnedInRound[node] < round && redundantContacts[node] < MAX_REDUNDANT_CONTACTS;
     }
 
     /**
      * A node cannot tell that it lacks something, so only a pushed rumour costs nothing while there
      * is no news.
      */
-    private void call(int caller, int peer) {
-        boolean tells = way != Way.PULL && spreads(caller);
-        boolean asks = way != Way.PUSH;
-        boolean knows = learnedIn[caller] != NEVER;
-        if (tells || asks || kind == Kind.ANTI_ENTROPY) {
+    private void contact(int caller, int peer) {
+        boolean pushes = direction != Direction.PULL && isSpreading(caller);
+        boolean pulls = direction != Direction.PUSH;
+        boolean callerHasUpdate = learnedInRound[caller] != NEVER;
+        if (pushes || pulls || kind == Kind.ANTI_ENTROPY) {
             send(
                     caller,
                     peer,
-                    tells ? "the news" : asks ? "anything new?" : "its old state",
+                    pushes ? "the news" : pulls ? "anything new?" : "its old state",
                     () -> {
-                        if (tells && !learn(peer) && kind == Kind.RUMOUR) {
-                            send(peer, caller, "known already", () -> tire(caller));
+                        if (pushes && !learn(peer) && kind == Kind.RUMOUR) {
+                            send(
+                                    peer,
+                                    caller,
+                                    "known already",
+                                    () -> countRedundantContact(caller));
                         }
-                        if (asks && spreads(peer) && !knows) {
+                        if (pulls && isSpreading(peer) && !callerHasUpdate) {
                             send(peer, caller, "the news", () -> learn(caller));
-                        } else if (asks && spreads(peer) && kind == Kind.RUMOUR) {
-                            tire(peer);
+                        } else if (pulls && isSpreading(peer) && kind == Kind.RUMOUR) {
+                            countRedundantContact(peer);
                         }
                     });
         }
     }
 
-    private void send(int from, int to, String text, Runnable arrival) {
-        stage.send(names.get(from), names.get(to), text, arrival);
+    private void send(int from, int to, String text, Runnable onArrival) {
+        simulation.send(names.get(from), names.get(to), text, onArrival);
     }
 
     private boolean learn(int node) {
-        boolean isNews = learnedIn[node] == NEVER;
-        if (isNews) {
-            learnedIn[node] = round;
-            stage.note(names.get(node), "knows");
+        boolean isNew = learnedInRound[node] == NEVER;
+        if (isNew) {
+            learnedInRound[node] = round;
+            simulation.recordAction(names.get(node), "knows");
         }
-        return isNews;
+        return isNew;
     }
 
-    private void tire(int node) {
-        if (++inVain[node] == TIMEOUT) {
-            stage.note(names.get(node), "loses interest");
+    private void countRedundantContact(int node) {
+        if (++redundantContacts[node] == MAX_REDUNDANT_CONTACTS) {
+            simulation.recordAction(names.get(node), "loses interest");
         }
     }
 
-    ProtocolTrace play() {
+    ProtocolTrace runAndTrace() {
         Outcome outcome = run();
-        String how =
-                switch (way) {
+        String directionText =
+                switch (direction) {
                     case PUSH ->
                             "Nodes push updates: fast at first, and slow to reach the last nodes.";
                     case PULL -> "Nodes pull updates: slow at first, and fast once most have them.";
                     case PUSH_PULL -> "Nodes push and pull updates: fast in both phases.";
                 };
-        String until =
+        String terminationText =
                 kind == Kind.RUMOUR
                         ? "A node stops after two peers that had the update, so some may miss it."
                         : "Every node contacts a peer in every round, so all get the update.";
-        return stage.play(
-                how + "\n" + until,
+        return simulation.toTrace(
+                directionText + "\n" + terminationText,
                 names,
                 outcome.rounds()
                         + " rounds, "
                         + outcome.messages()
                         + " messages, "
-                        + outcome.ignorant()
+                        + outcome.uninformedNodes()
                         + " nodes do not know");
     }
 }

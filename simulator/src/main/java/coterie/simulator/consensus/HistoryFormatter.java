@@ -38,7 +38,7 @@ final class HistoryFormatter {
     static String details(LogMessage message) {
         return switch (message) {
             case RaftMessage raft ->
-                    "term " + raft.term() + (raft.isPre() ? " (pre-vote)" : "") + of(raft);
+                    "term " + raft.term() + (raft.isPreVote() ? " (pre-vote)" : "") + of(raft);
             case ZabMessage zab -> of(zab);
             case Inform m -> "slot " + m.slot() + " " + ConsensusFormatter.of(m.entry());
             default -> throw new IllegalArgumentException(message.toString());
@@ -51,7 +51,7 @@ final class HistoryFormatter {
             case Vote _, StaleTerm _ -> "";
             case AppendEntries m ->
                     ", " + of(m.previous(), m.items()) + ", committed " + m.committed();
-            case InstallSnapshot m -> ", up to " + m.checkpoint().mark().stamp();
+            case InstallSnapshot m -> ", up to " + m.checkpoint().position().id();
             case Appended m -> (m.matches() ? ", up to " : ": no, go back to ") + m.upTo();
         };
     }
@@ -62,7 +62,9 @@ final class HistoryFormatter {
             case CurrentEpoch m -> "" + m.acceptedEpoch();
             case NewEpoch m -> "" + m.epoch();
             case AckEpoch m ->
-                    m.epoch() + (m.isFirst() ? ", " : " (promised to another), ") + of(m.recency());
+                    m.epoch()
+                            + (m.isPromisedToRecipient() ? ", " : " (promised to another), ")
+                            + of(m.recency());
             case NewLeader m ->
                     m.epoch()
                             + (m.checkpoint() == null ? ", " : ", a snapshot, ")
@@ -85,7 +87,7 @@ final class HistoryFormatter {
 
     private static String of(HistoryItem item) {
         Voters voters = item.voters();
-        return item.stamp()
+        return item.id()
                 + " "
                 + (voters != null
                         ? "voters " + ConsensusFormatter.of(voters)
@@ -110,7 +112,7 @@ final class HistoryFormatter {
     }
 
     private static String of(History history) {
-        return ", last " + history.last().stamp() + ", committed " + history.committed().stamp();
+        return ", last " + history.last().id() + ", committed " + history.committed().id();
     }
 
     /**
@@ -128,8 +130,8 @@ final class HistoryFormatter {
         };
     }
 
-    static boolean tellsOfGap(LogMessage message) {
+    static boolean reportsGap(LogMessage message) {
         return message instanceof AckEpoch
-                || (message instanceof Appended answer && !answer.matches());
+                || (message instanceof Appended response && !response.matches());
     }
 }

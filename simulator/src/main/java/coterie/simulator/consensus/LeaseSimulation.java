@@ -16,18 +16,18 @@ final class LeaseSimulation {
     private static final String LOCK = "lock";
     private static final String STORE = "store";
 
-    private final ProcessSimulation stage;
+    private final ProcessSimulation simulation;
     private final boolean isFenced;
-    private final List<Long> written = new ArrayList<>();
-    private long granted;
-    private long freeAtMillis;
+    private final List<Long> writtenTokens = new ArrayList<>();
+    private long lastGrantedToken;
+    private long leaseExpiresAtMillis;
     private long highestToken;
 
     /**
      * @param isFenced whether writes carry the lease's token, and the store checks it
      */
-    LeaseSimulation(ProcessSimulation stage, boolean isFenced) {
-        this.stage = stage;
+    LeaseSimulation(ProcessSimulation simulation, boolean isFenced) {
+        this.simulation = simulation;
         this.isFenced = isFenced;
     }
 
@@ -38,27 +38,27 @@ final class LeaseSimulation {
      * @param pauseMillis for how long a stands still between a look at its clock and its write
      */
     LeaseSimulation run(double clockRate, long pauseMillis) {
-        new Worker("a", clockRate, pauseMillis).ask();
-        stage.pass(STEP_MILLIS);
-        new Worker("b", 1, 0).ask();
-        stage.pass(6 * TTL_MILLIS);
+        new Worker("a", clockRate, pauseMillis).requestLease();
+        simulation.advanceMillis(STEP_MILLIS);
+        new Worker("b", 1, 0).requestLease();
+        simulation.advanceMillis(6 * TTL_MILLIS);
         return this;
     }
 
     /** Whether no holder's write took effect after one of a later holder. */
-    boolean isInOrder() {
-        return written.equals(written.stream().sorted().toList());
+    boolean areWritesInLeaseOrder() {
+        return writtenTokens.equals(writtenTokens.stream().sorted().toList());
     }
 
-    int writers() {
-        return new TreeSet<>(written).size();
+    int writerCount() {
+        return new TreeSet<>(writtenTokens).size();
     }
 
-    ProtocolTrace play(String title) {
-        return stage.play(
+    ProtocolTrace toTrace(String title) {
+        return simulation.toTrace(
                 title,
                 List.of("a", "b", LOCK, STORE),
-                isInOrder()
+                areWritesInLeaseOrder()
                         ? "kept: no holder wrote over its successor"
                         : "BROKEN: a holder wrote over its successor");
     }
@@ -76,67 +76,68 @@ final class LeaseSimulation {
         }
 
         private long clock() {
-            return (long) (clockRate * stage.millis());
+            return (long) (clockRate * simulation.millis());
         }
 
         /** The lease counts from the request, since the answer may be long on its way. */
-        void ask() {
+        void requestLease() {
             if (!wasGranted) {
-                long asked = clock();
-                stage.send(name, LOCK, "Acquire", () -> acquire(this, asked));
-                stage.after(STEP_MILLIS, name, this::ask);
+                long requestedAtMillis = clock();
+                simulation.send(name, LOCK, "Acquire", () -> acquire(this, requestedAtMillis));
+                simulation.after(STEP_MILLIS, name, this::requestLease);
             }
         }
 
-        void work(long token, long asked) {
+        void work(long fencingToken, long requestedAtMillis) {
             wasGranted = true;
-            long left = asked + TTL_MILLIS - clock();
-            if (left < STEP_MILLIS / 2) {
-                stage.note(name, "stops: too little of its lease is left");
+            long remainingMillis = requestedAtMillis + TTL_MILLIS - clock();
+            if (remainingMillis < STEP_MILLIS / 2) {
+                simulation.recordAction(name, "stops: too little of its lease is left");
                 return;
             }
-            stage.note(
+            simulation.recordAction(
                     name,
                     "has "
-                            + left
+                            + remainingMillis
                             + " ms left by its clock"
                             + (pauseMillis > 0 ? ", and stands still" : ""));
-            stage.after(
+            simulation.after(
                     pauseMillis,
                     name,
                     () -> {
-                        stage.send(
+                        simulation.send(
                                 name,
                                 STORE,
-                                isFenced ? "Write, token " + token : "Write",
-                                () -> write(name, token));
-                        stage.after(STEP_MILLIS, name, () -> work(token, asked));
+                                isFenced ? "Write, token " + fencingToken : "Write",
+                                () -> write(name, fencingToken));
+                        simulation.after(
+                                STEP_MILLIS, name, () -> work(fencingToken, requestedAtMillis));
                     });
             pauseMillis = 0;
         }
     }
 
-    private void acquire(Worker worker, long asked) {
-        if (stage.millis() < freeAtMillis) {
-            stage.send(LOCK, worker.name, "Held", () -> {});
+    private void acquire(Worker worker, long requestedAtMillis) {
+        if (simulation.millis() < leaseExpiresAtMillis) {
+            simulation.send(LOCK, worker.name, "Held", () -> {});
             return;
         }
-        long token = ++granted;
-        freeAtMillis = stage.millis() + TTL_MILLIS;
-        stage.send(
+        long fencingToken = ++lastGrantedToken;
+        leaseExpiresAtMillis = simulation.millis() + TTL_MILLIS;
+        simulation.send(
                 LOCK,
                 worker.name,
-                "Granted for " + TTL_MILLIS + " ms" + (isFenced ? ", token " + token : ""),
-                () -> worker.work(token, asked));
+                "Granted for " + TTL_MILLIS + " ms" + (isFenced ? ", token " + fencingToken : ""),
+                () -> worker.work(fencingToken, requestedAtMillis));
     }
 
-    private void write(String worker, long token) {
-        if (isFenced && token < highestToken) {
-            stage.note(STORE, "refuses it: it has seen token " + highestToken);
+    private void write(String worker, long fencingToken) {
+        if (isFenced && fencingToken < highestToken) {
+            simulation.recordAction(STORE, "refuses it: it has seen token " + highestToken);
             return;
         }
-        highestToken = token;
-        written.add(token);
-        stage.note(STORE, "has the value of " + worker);
+        highestToken = fencingToken;
+        writtenTokens.add(fencingToken);
+        simulation.recordAction(STORE, "has the value of " + worker);
     }
 }

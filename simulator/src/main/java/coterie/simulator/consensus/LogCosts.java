@@ -31,8 +31,8 @@ public final class LogCosts {
     private final ConsensusCluster cluster;
     private long messages;
     private long bytes;
-    private int decided;
-    private long decidedNanos;
+    private int decidedCount;
+    private long lastDecisionNanos;
 
     /**
      * The cost of one decision: the messages, bytes and syncs of all nodes together, and the
@@ -53,89 +53,89 @@ public final class LogCosts {
                         LogSettings.DEFAULT,
                         ConsensusFault.NONE,
                         random,
-                        new Counter());
-        cluster.network(
+                        new CostObserver());
+        cluster.configureNetwork(
                 0,
                 messageMillis * ConsensusScenario.MILLIS,
                 messageMillis * ConsensusScenario.MILLIS);
         for (ConsensusHost host : cluster.hosts()) {
-            host.disk(syncMillis * ConsensusScenario.MILLIS, true);
+            host.setSyncTime(syncMillis * ConsensusScenario.MILLIS, true);
             host.start();
         }
-        decide(cluster.host(1), 1);
-        time.pass(random.nextLong(1_000, 2_000));
+        measureDecisionMillis(cluster.host(1), 1);
+        time.advanceMillis(random.nextLong(1_000, 2_000));
     }
 
-    private ConsensusHost host(boolean leads) {
+    private ConsensusHost host(boolean isLeader) {
         return cluster.hosts().stream()
-                .filter(host -> Objects.requireNonNull(host.node()).isLeading() == leads)
+                .filter(host -> Objects.requireNonNull(host.node()).isLeading() == isLeader)
                 .findFirst()
                 .orElseThrow();
     }
 
     /** Proposes so many at once, and returns how long it takes until all are decided. */
-    private double decide(ConsensusHost host, int count) {
-        long begun = time.nanos();
-        decided = 0;
+    private double measureDecisionMillis(ConsensusHost host, int count) {
+        long startNanos = time.nanos();
+        decidedCount = 0;
         for (int i = 0; i < count; i++) {
             host.propose(
                     node ->
                             new Entry.Command(
-                                    node.nextId(), Bytes.ofText("c".repeat(COMMAND_BYTES))),
+                                    node.newProposalId(), Bytes.ofText("c".repeat(COMMAND_BYTES))),
                     TIMEOUT_NANOS);
         }
-        while (decided < count) {
-            if (time.nanos() - begun > TIMEOUT_NANOS) {
+        while (decidedCount < count) {
+            if (time.nanos() - startNanos > TIMEOUT_NANOS) {
                 throw new IllegalStateException("nothing is decided");
             }
-            time.advance(ConsensusScenario.MILLIS);
+            time.advanceNanos(ConsensusScenario.MILLIS);
         }
         // The followers' disks come to rest, so that the next proposal does not wait for them.
-        time.pass(2 * (SYNC_MILLIS + MESSAGE_MILLIS));
-        return (double) (decidedNanos - begun) / ConsensusScenario.MILLIS;
+        time.advanceMillis(2 * (SYNC_MILLIS + MESSAGE_MILLIS));
+        return (double) (lastDecisionNanos - startNanos) / ConsensusScenario.MILLIS;
     }
 
     /** The mean of many decisions, so many proposed at once. */
-    public Cost ofDecision(int atOnce) {
+    public Cost costPerDecision(int concurrency) {
         messages = 0;
         bytes = 0;
-        long before = syncs();
+        long syncsBefore = syncs();
         double millis = 0;
-        for (int i = 0; i < DECISIONS / atOnce; i++) {
-            millis += decide(host(true), atOnce);
+        for (int i = 0; i < DECISIONS / concurrency; i++) {
+            millis += measureDecisionMillis(host(true), concurrency);
         }
-        double count = DECISIONS - DECISIONS % atOnce;
+        double count = DECISIONS - DECISIONS % concurrency;
         return new Cost(
-                messages / count, bytes / count, (syncs() - before) / count, millis / count);
+                messages / count, bytes / count, (syncs() - syncsBefore) / count, millis / count);
     }
 
     private long syncs() {
-        return cluster.hosts().stream().mapToLong(ConsensusHost::syncs).sum();
+        return cluster.hosts().stream().mapToLong(ConsensusHost::syncCount).sum();
     }
 
     /** From the leader's death until a proposal of that moment is decided. */
-    public double millisWithoutLeader() {
+    public double failoverMillis() {
         ConsensusHost survivor = host(false);
         host(true).crash();
-        return decide(survivor, 1);
+        return measureDecisionMillis(survivor, 1);
     }
 
     /**
      * By one rule for all, since Raft and ZAB have no wire format: numbers as varints, and a byte
      * for each kind, flag and length.
      */
-    private static long sizeOf(@Nullable Object part) {
-        return switch (part) {
+    private static long sizeOf(@Nullable Object value) {
+        return switch (value) {
             case null -> 1;
             case Boolean _ -> 1;
             case Long number -> Math.ceilDiv(Long.SIZE - Long.numberOfLeadingZeros(number | 1), 7);
             case String text -> 1L + text.length();
-            case Bytes some -> 1L + some.size();
-            case Collection<?> all -> 1 + all.stream().mapToLong(LogCosts::sizeOf).sum();
+            case Bytes payload -> 1L + payload.size();
+            case Collection<?> elements -> 1 + elements.stream().mapToLong(LogCosts::sizeOf).sum();
             case Map<?, ?> map -> sizeOf(map.keySet()) + sizeOf(map.values());
             default ->
-                    Stream.of(part.getClass().getRecordComponents())
-                            .mapToLong(component -> sizeOf(valueOf(component, part)))
+                    Stream.of(value.getClass().getRecordComponents())
+                            .mapToLong(component -> sizeOf(valueOf(component, value)))
                             .sum();
         };
     }
@@ -148,24 +148,25 @@ public final class LogCosts {
         }
     }
 
-    private final class Counter implements ConsensusObserver {
+    private final class CostObserver implements ConsensusObserver {
         @Override
-        public void sent(NodeId from, NodeId to, LogMessage message, boolean lost) {
+        public void onSent(NodeId from, NodeId to, LogMessage message, boolean lost) {
             messages++;
             bytes += 1 + sizeOf(message);
         }
 
         @Override
-        public void noticed(NodeId node, LogNotification notice, RecordingStateMachine ledger) {
-            if (notice instanceof ProposalOutcome.Decided) {
-                decided++;
-                decidedNanos = time.nanos();
+        public void onNotification(
+                NodeId node, LogNotification notification, RecordingStateMachine stateMachine) {
+            if (notification instanceof ProposalOutcome.Decided) {
+                decidedCount++;
+                lastDecisionNanos = time.nanos();
             }
         }
 
         @Override
-        public void broke(NodeId node, RuntimeException why) {
-            throw why;
+        public void onException(NodeId node, RuntimeException cause) {
+            throw cause;
         }
     }
 }

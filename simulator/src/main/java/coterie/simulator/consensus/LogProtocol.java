@@ -15,11 +15,11 @@ public enum LogProtocol implements Voter.Protocol {
     ZAB;
 
     @Override
-    public Voter open(VoterContext seat, DurableState found) {
+    public Voter open(VoterContext context, DurableState storedState) {
         return switch (this) {
-            case PAXOS -> new Paxos(seat, found);
-            case RAFT -> new Raft(seat, found);
-            case ZAB -> new Zab(seat, found);
+            case PAXOS -> new Paxos(context, storedState);
+            case RAFT -> new Raft(context, storedState);
+            case ZAB -> new Zab(context, storedState);
         };
     }
 

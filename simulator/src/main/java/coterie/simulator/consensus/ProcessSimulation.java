@@ -16,16 +16,16 @@ final class ProcessSimulation {
 
     private final VirtualTime time = new VirtualTime();
     private final Network network;
-    private final Set<String> down = new TreeSet<>();
+    private final Set<String> crashedProcesses = new TreeSet<>();
     private final List<ProtocolTrace.Step> steps = new ArrayList<>();
     private long messages;
 
-    ProcessSimulation(long seed, double loss, long quickestMillis, long slowestMillis) {
+    ProcessSimulation(long seed, double loss, long minDelayMillis, long maxDelayMillis) {
         network = new Network(time, new SplittableRandom(seed));
         network.setFaults(loss, loss / 2);
         network.setDelay(
-                quickestMillis * ConsensusScenario.MILLIS,
-                slowestMillis * ConsensusScenario.MILLIS);
+                minDelayMillis * ConsensusScenario.MILLIS,
+                maxDelayMillis * ConsensusScenario.MILLIS);
     }
 
     SplittableRandom random() {
@@ -40,52 +40,52 @@ final class ProcessSimulation {
         return messages;
     }
 
-    void pass(long millis) {
-        time.pass(millis);
+    void advanceMillis(long millis) {
+        time.advanceMillis(millis);
     }
 
     /** A timer of a process, which is void if that is down then. */
-    void after(long millis, String who, Runnable task) {
-        time.later(millis * ConsensusScenario.MILLIS, () -> ifUp(who, task));
+    void after(long millis, String process, Runnable task) {
+        time.schedule(millis * ConsensusScenario.MILLIS, () -> runIfUp(process, task));
     }
 
-    void send(String from, String to, String text, Runnable arrival) {
-        boolean lost = network.drops() || down.contains(to);
+    void send(String from, String to, String text, Runnable onArrival) {
+        boolean lost = network.shouldDropNext() || crashedProcesses.contains(to);
         messages++;
-        step(from, to, lost, text);
+        recordStep(from, to, lost, text);
         if (!lost) {
-            network.deliver(() -> ifUp(to, arrival));
+            network.deliver(() -> runIfUp(to, onArrival));
         }
     }
 
-    private void ifUp(String who, Runnable task) {
-        if (!down.contains(who)) {
+    private void runIfUp(String process, Runnable task) {
+        if (!crashedProcesses.contains(process)) {
             task.run();
         }
     }
 
-    void crash(String who) {
-        note(who, "crashes");
-        down.add(who);
+    void crash(String process) {
+        recordAction(process, "crashes");
+        crashedProcesses.add(process);
     }
 
-    void restart(String who) {
-        note(who, "starts");
-        down.remove(who);
+    void restart(String process) {
+        recordAction(process, "starts");
+        crashedProcesses.remove(process);
     }
 
-    void note(String who, String text) {
-        step(who, null, false, text);
+    void recordAction(String process, String text) {
+        recordStep(process, null, false, text);
     }
 
-    private void step(String from, @Nullable String to, boolean lost, String text) {
+    private void recordStep(String from, @Nullable String to, boolean lost, String text) {
         if (steps.size() < MAX_STEPS) {
             steps.add(ProtocolTrace.Step.at(time.nanos(), from, to, lost, text));
         }
     }
 
-    ProtocolTrace play(String title, List<String> lanes, String ending) {
+    ProtocolTrace toTrace(String title, List<String> lanes, String result) {
         return new ProtocolTrace(
-                title, lanes, steps, List.of(ProtocolTrace.Step.untimed("", ending)));
+                title, lanes, steps, List.of(ProtocolTrace.Step.untimed("", result)));
     }
 }

@@ -14,7 +14,7 @@ public record ProtocolDemo(
     /** All that there are in this simulator; the first of each protocol is its plainest. */
     public static List<ProtocolDemo> all() {
         String basic = "basic-paxos";
-        List<ProtocolDemo> all =
+        List<ProtocolDemo> demos =
                 new ArrayList<>(
                         List.of(
                                 new ProtocolDemo(basic, "one-slot", 1, ProtocolDemo::oneSlot),
@@ -27,31 +27,31 @@ public record ProtocolDemo(
                                         basic, "failed-proposer", 1, ProtocolDemo::failedProposer),
                                 new ProtocolDemo(basic, "learner", 1, ProtocolDemo::learner)));
         for (LogProtocol protocol : LogProtocol.values()) {
-            all.addAll(ofLog(protocol));
+            demos.addAll(logDemos(protocol));
         }
-        all.add(
+        demos.add(
                 new ProtocolDemo(
                         "raft",
                         "figure-8",
                         1,
                         seed -> new ConsensusDemos(LogProtocol.RAFT).figure8(seed)));
         for (Epidemic.Kind kind : Epidemic.Kind.values()) {
-            for (Epidemic.Way way : Epidemic.Way.values()) {
-                all.add(
+            for (Epidemic.Direction direction : Epidemic.Direction.values()) {
+                demos.add(
                         new ProtocolDemo(
                                 "gossip",
-                                Epidemic.name(kind, way),
+                                Epidemic.name(kind, direction),
                                 1,
-                                seed -> new Epidemic(kind, way, 6, .1, seed).play()));
+                                seed -> new Epidemic(kind, direction, 6, .1, seed).runAndTrace()));
             }
         }
         for (boolean isFenced : new boolean[] {false, true}) {
             String suffix = isFenced ? "-with-token" : "";
-            String then =
+            String consequence =
                     isFenced
                             ? "\nThe store has seen a higher fencing token, and rejects the write."
                             : "\nThe store cannot detect this, and accepts the write.";
-            all.add(
+            demos.add(
                     new ProtocolDemo(
                             "lease",
                             "pause" + suffix,
@@ -60,11 +60,11 @@ public record ProtocolDemo(
                                     new LeaseSimulation(
                                                     new ProcessSimulation(seed, 0, 1, 9), isFenced)
                                             .run(1, 1_500)
-                                            .play(
+                                            .toTrace(
                                                     "Client a checks its lease, pauses, and writes "
                                                             + "when b has the lease."
-                                                            + then)));
-            all.add(
+                                                            + consequence)));
+            demos.add(
                     new ProtocolDemo(
                             "lease",
                             "drift" + suffix,
@@ -73,49 +73,49 @@ public record ProtocolDemo(
                                     new LeaseSimulation(
                                                     new ProcessSimulation(seed, 0, 1, 9), isFenced)
                                             .run(.5, 0)
-                                            .play(
+                                            .toTrace(
                                                     "The clock of a runs at half the speed, so a "
                                                             + "still writes when b has the lease."
-                                                            + then)));
+                                                            + consequence)));
         }
-        return all;
+        return demos;
     }
 
-    private static List<ProtocolDemo> ofLog(LogProtocol protocol) {
-        ConsensusDemos plays = new ConsensusDemos(protocol);
+    private static List<ProtocolDemo> logDemos(LogProtocol protocol) {
+        ConsensusDemos demos = new ConsensusDemos(protocol);
         String name = protocol.toString();
         boolean isPaxos = protocol == LogProtocol.PAXOS;
-        long together =
+        long duelSeed =
                 switch (protocol) {
                     case PAXOS -> 27;
                     case RAFT -> 9;
                     case ZAB -> 13;
                 };
         return List.of(
-                new ProtocolDemo(name, "quiet-decision", 1, plays::quietDecision),
+                new ProtocolDemo(name, "quiet-decision", 1, demos::failureFreeDecision),
                 new ProtocolDemo(
                         name,
                         isPaxos ? "failed-acceptor" : "failed-follower",
                         1,
-                        plays::failedAcceptor),
+                        demos::failedAcceptor),
                 new ProtocolDemo(
                         name,
                         isPaxos ? "failed-proposer" : "failed-leader",
                         1,
-                        plays::failedProposer),
-                new ProtocolDemo(name, "duel", together, plays::duel),
-                new ProtocolDemo(name, "cut-off-voter", 1, plays::cutOffFollower),
-                new ProtocolDemo(name, "voter-change", 1, plays::voterChange),
-                new ProtocolDemo(name, "catch-up-by-snapshot", 1, plays::catchUpBySnapshot),
-                new ProtocolDemo(name, "wiped-voter", 1, plays::wipedVoter));
+                        demos::failedProposer),
+                new ProtocolDemo(name, "duel", duelSeed, demos::competingCandidates),
+                new ProtocolDemo(name, "cut-off-voter", 1, demos::isolatedFollower),
+                new ProtocolDemo(name, "voter-change", 1, demos::voterChange),
+                new ProtocolDemo(name, "catch-up-by-snapshot", 1, demos::catchUpBySnapshot),
+                new ProtocolDemo(name, "wiped-voter", 1, demos::wipedVoter));
     }
 
     private static ProtocolTrace oneSlot(long seed) {
-        ProcessSimulation stage = new ProcessSimulation(seed, 0, 10, 10);
-        BasicPaxos paxos = new BasicPaxos(stage, 100, ConsensusFault.NONE);
+        ProcessSimulation simulation = new ProcessSimulation(seed, 0, 10, 10);
+        BasicPaxos paxos = new BasicPaxos(simulation, 100, ConsensusFault.NONE);
         paxos.propose("x");
-        stage.pass(100);
-        return paxos.play(
+        simulation.advanceMillis(100);
+        return paxos.toTrace(
                 """
                 A proposer collects promises, and then votes. The learner sees a majority accept in
                 one ballot, so x is chosen.
@@ -123,13 +123,13 @@ public record ProtocolDemo(
     }
 
     private static ProtocolTrace duel(int backOffMillis, long seed) {
-        ProcessSimulation stage = new ProcessSimulation(seed, 0, 10, 10);
-        BasicPaxos paxos = new BasicPaxos(stage, backOffMillis, ConsensusFault.NONE);
+        ProcessSimulation simulation = new ProcessSimulation(seed, 0, 10, 10);
+        BasicPaxos paxos = new BasicPaxos(simulation, backOffMillis, ConsensusFault.NONE);
         paxos.propose("x");
-        stage.pass(22);
+        simulation.advanceMillis(22);
         paxos.propose("y");
-        stage.pass(backOffMillis == 0 ? 110 : 2_000);
-        return paxos.play(
+        simulation.advanceMillis(backOffMillis == 0 ? 110 : 2_000);
+        return paxos.toTrace(
                 backOffMillis == 0
                         ? """
                         Each proposer retries immediately, and its Prepare arrives before the other's Accept.
@@ -141,28 +141,28 @@ public record ProtocolDemo(
     }
 
     private static ProtocolTrace failedAcceptor(long seed) {
-        ProcessSimulation stage = new ProcessSimulation(seed, 0, 10, 10);
-        BasicPaxos paxos = new BasicPaxos(stage, 100, ConsensusFault.NONE);
+        ProcessSimulation simulation = new ProcessSimulation(seed, 0, 10, 10);
+        BasicPaxos paxos = new BasicPaxos(simulation, 100, ConsensusFault.NONE);
         paxos.propose("x");
-        stage.pass(20);
-        stage.crash("a1");
-        stage.pass(100);
-        return paxos.play(
+        simulation.advanceMillis(20);
+        simulation.crash("a1");
+        simulation.advanceMillis(100);
+        return paxos.toTrace(
                 """
                 a1 promises and crashes. Each phase needs a majority, but not the same one.
                 """);
     }
 
     private static ProtocolTrace failedProposer(long seed) {
-        ProcessSimulation stage = new ProcessSimulation(seed, 0, 10, 10);
-        BasicPaxos paxos = new BasicPaxos(stage, 100, ConsensusFault.NONE);
+        ProcessSimulation simulation = new ProcessSimulation(seed, 0, 10, 10);
+        BasicPaxos paxos = new BasicPaxos(simulation, 100, ConsensusFault.NONE);
         paxos.propose("x");
-        stage.pass(20);
-        stage.crash("p1");
-        stage.pass(20);
+        simulation.advanceMillis(20);
+        simulation.crash("p1");
+        simulation.advanceMillis(20);
         paxos.propose("y");
-        stage.pass(100);
-        return paxos.play(
+        simulation.advanceMillis(100);
+        return paxos.toTrace(
                 """
                 p1 has all promises and crashes. Unlike a two-phase commit coordinator, it blocks no
                 other node: a higher ballot takes over.
@@ -170,20 +170,20 @@ public record ProtocolDemo(
     }
 
     private static ProtocolTrace learner(long seed) {
-        ProcessSimulation stage = new ProcessSimulation(seed, 0, 10, 10);
-        BasicPaxos paxos = new BasicPaxos(stage, 100, ConsensusFault.NONE);
+        ProcessSimulation simulation = new ProcessSimulation(seed, 0, 10, 10);
+        BasicPaxos paxos = new BasicPaxos(simulation, 100, ConsensusFault.NONE);
         paxos.propose("x");
-        stage.pass(26);
-        stage.crash("p1");
-        stage.crash("a3");
-        stage.crash("l");
-        stage.pass(40);
-        stage.restart("l");
-        stage.restart("a3");
-        stage.crash("a1");
+        simulation.advanceMillis(26);
+        simulation.crash("p1");
+        simulation.crash("a3");
+        simulation.crash("l");
+        simulation.advanceMillis(40);
+        simulation.restart("l");
+        simulation.restart("a3");
+        simulation.crash("a1");
         paxos.propose("y");
-        stage.pass(100);
-        return paxos.play(
+        simulation.advanceMillis(100);
+        return paxos.toTrace(
                 """
                 x is chosen while the learner is down, so no node knows it. A new ballot reveals it:
                 p2 wants y, learns of one vote for x, and must propose x.

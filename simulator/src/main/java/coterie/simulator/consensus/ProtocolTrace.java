@@ -21,8 +21,8 @@ public record ProtocolTrace(String title, List<String> lanes, List<Step> steps, 
      * @param to null unless it is a message
      */
     public record Step(String millis, String from, @Nullable String to, boolean lost, String text) {
-        public static Step untimed(String who, String text) {
-            return new Step("", who, null, false, text);
+        public static Step untimed(String participant, String text) {
+            return new Step("", participant, null, false, text);
         }
 
         static Step at(long nanos, String from, @Nullable String to, boolean lost, String text) {

@@ -17,28 +17,31 @@ import org.jspecify.annotations.Nullable;
 
 /** Injects the planted faults that are specific to Raft. */
 record RaftFaultInjector(ConsensusFault fault) {
-    VoterState restarted(RaftState state) {
+    VoterState alterRestartState(RaftState state) {
         History history = state.history();
         return fault == ConsensusFault.RAFT_FORGETS_ITEMS
                 ? new RaftState(
                         state.term(),
                         state.votedFor(),
-                        history.cutAfter(history.committed().stamp()))
+                        history.truncateAfter(history.committed().id()))
                 : state;
     }
 
-    LogMessage heard(RaftMessage message) {
+    LogMessage alterIncoming(RaftMessage message) {
         return switch (message) {
-            case RequestVote m when fault == ConsensusFault.RAFT_VOTES_FOR_SHORTER ->
+            case RequestVote m when fault == ConsensusFault.RAFT_VOTES_FOR_STALE_CANDIDATE ->
                     new RequestVote(
-                            m.generation(), m.term(), m.isPre(), ConsensusFaultInjector.END);
+                            m.generation(),
+                            m.term(),
+                            m.isPreVote(),
+                            ConsensusFaultInjector.MAX_ITEM_ID);
             case AppendEntries m when fault == ConsensusFault.RAFT_COMMITS_ON_RECEIPT ->
                     new AppendEntries(
                             m.generation(),
                             m.term(),
                             m.previous(),
                             m.items(),
-                            ConsensusFaultInjector.END,
+                            ConsensusFaultInjector.MAX_ITEM_ID,
                             m.sentNanos());
             case Appended m when fault == ConsensusFault.RAFT_COMMITS_OLD_TERM && m.matches() ->
                     new Appended(
@@ -46,27 +49,27 @@ record RaftFaultInjector(ConsensusFault fault) {
                             m.term(),
                             true,
                             new ItemId(m.term(), m.upTo().number()),
-                            m.signature(),
+                            m.diskIdentity(),
                             m.sentNanos());
             default -> message;
         };
     }
 
     /** What a server says in place of the answer that it has given, or null. */
-    @Nullable LogMessage consent(
-            RaftMessage request, List<LogMessage> said, DiskIdentity signature) {
-        boolean isStale = said.stream().anyMatch(StaleTerm.class::isInstance);
+    @Nullable LogMessage forgeGrant(
+            RaftMessage request, List<LogMessage> replies, DiskIdentity diskIdentity) {
+        boolean isStale = replies.stream().anyMatch(StaleTerm.class::isInstance);
         return switch (request) {
             case RequestVote m
-                    when fault == ConsensusFault.RAFT_VOTES_TWICE && !m.isPre() && !isStale ->
-                    new Vote(m.generation(), m.term(), false, signature);
+                    when fault == ConsensusFault.RAFT_VOTES_TWICE && !m.isPreVote() && !isStale ->
+                    new Vote(m.generation(), m.term(), false, diskIdentity);
             case AppendEntries m when fault == ConsensusFault.RAFT_FOLLOWS_OLD_TERM && isStale ->
                     new Appended(
                             m.generation(),
                             m.term(),
                             true,
-                            m.items().isEmpty() ? m.previous() : m.items().getLast().stamp(),
-                            signature,
+                            m.items().isEmpty() ? m.previous() : m.items().getLast().id(),
+                            diskIdentity,
                             m.sentNanos());
             default -> null;
         };

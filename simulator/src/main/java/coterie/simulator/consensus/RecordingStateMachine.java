@@ -12,7 +12,7 @@ import java.util.List;
 final class RecordingStateMachine implements StateMachine {
 
     private final List<NodeId> members;
-    private String lines = "";
+    private String appliedCommands = "";
 
     RecordingStateMachine(List<NodeId> members) {
         this.members = members;
@@ -23,23 +23,23 @@ final class RecordingStateMachine implements StateMachine {
     }
 
     /** What has been applied, a line each. */
-    String lines() {
-        return lines;
+    String appliedCommands() {
+        return appliedCommands;
     }
 
     @Override
     public void apply(LogSlot slot, Bytes command) {
-        lines += slot + " " + text(command) + "\n";
+        appliedCommands += slot + " " + text(command) + "\n";
     }
 
     @Override
     public Bytes snapshot() {
-        return Bytes.ofText(lines);
+        return Bytes.ofText(appliedCommands);
     }
 
     @Override
     public void restore(Bytes snapshot) {
-        lines = text(snapshot);
+        appliedCommands = text(snapshot);
     }
 
     @Override

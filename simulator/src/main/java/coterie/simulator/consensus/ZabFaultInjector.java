@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Injects the planted faults that are specific to ZAB. */
 record ZabFaultInjector(ConsensusFault fault) {
-    VoterState restarted(ZabState state) {
+    VoterState alterRestartState(ZabState state) {
         History history = state.history();
         return new ZabState(
                 state.acceptedEpoch(),
@@ -29,50 +29,50 @@ record ZabFaultInjector(ConsensusFault fault) {
                         ? state.acceptedEpoch()
                         : state.currentEpoch(),
                 fault == ConsensusFault.ZAB_FORGETS_PROPOSALS
-                        ? history.cutAfter(history.committed().stamp())
+                        ? history.truncateAfter(history.committed().id())
                         : history);
     }
 
-    LogMessage heard(ZabMessage message) {
-        boolean isBlind = fault == ConsensusFault.ZAB_IGNORES_RECENCY;
+    LogMessage alterIncoming(ZabMessage message) {
+        boolean ignoresRecency = fault == ConsensusFault.ZAB_IGNORES_RECENCY;
         return switch (message) {
-            case Looking m when isBlind ->
+            case Looking m when ignoresRecency ->
                     new Looking(
                             m.generation(),
-                            new Recency(Long.MAX_VALUE, ConsensusFaultInjector.END));
+                            new Recency(Long.MAX_VALUE, ConsensusFaultInjector.MAX_ITEM_ID));
             case AckEpoch m ->
                     new AckEpoch(
                             m.generation(),
                             m.epoch(),
-                            m.isFirst() || fault == ConsensusFault.ZAB_PROMISES_TWICE,
-                            isBlind ? new Recency(0, ItemId.ZERO) : m.recency(),
+                            m.isPromisedToRecipient() || fault == ConsensusFault.ZAB_PROMISES_TWICE,
+                            ignoresRecency ? new Recency(0, ItemId.ZERO) : m.recency(),
                             m.committed(),
-                            m.signature(),
+                            m.diskIdentity(),
                             m.sentNanos());
             case Commit m when fault == ConsensusFault.ZAB_DELIVERS_ALL ->
-                    new Commit(m.generation(), m.epoch(), ConsensusFaultInjector.END);
+                    new Commit(m.generation(), m.epoch(), ConsensusFaultInjector.MAX_ITEM_ID);
             case Ping m when fault == ConsensusFault.ZAB_DELIVERS_ALL ->
                     new Ping(
                             m.generation(),
                             m.epoch(),
                             m.last(),
-                            ConsensusFaultInjector.END,
+                            ConsensusFaultInjector.MAX_ITEM_ID,
                             m.sentNanos());
             default -> message;
         };
     }
 
     /** What a process says in place of the answer that it has given, or null. */
-    @Nullable LogMessage consent(
-            ZabMessage request, List<LogMessage> said, DiskIdentity signature) {
-        boolean obeys =
+    @Nullable LogMessage forgeGrant(
+            ZabMessage request, List<LogMessage> replies, DiskIdentity diskIdentity) {
+        boolean followsStaleLeader =
                 fault == ConsensusFault.ZAB_FOLLOWS_OLD_EPOCH
-                        && said.stream().anyMatch(StaleEpoch.class::isInstance);
+                        && replies.stream().anyMatch(StaleEpoch.class::isInstance);
         return switch (request) {
-            case Proposal m when obeys ->
-                    new Ack(m.generation(), m.epoch(), m.item().stamp(), signature, m.sentNanos());
-            case Ping m when obeys ->
-                    new Ack(m.generation(), m.epoch(), m.last(), signature, m.sentNanos());
+            case Proposal m when followsStaleLeader ->
+                    new Ack(m.generation(), m.epoch(), m.item().id(), diskIdentity, m.sentNanos());
+            case Ping m when followsStaleLeader ->
+                    new Ack(m.generation(), m.epoch(), m.last(), diskIdentity, m.sentNanos());
             default -> null;
         };
     }

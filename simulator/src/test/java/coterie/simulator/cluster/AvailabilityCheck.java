@@ -29,7 +29,7 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.ChangeFilter;
 import coterie.storage.KeyRange;
-import coterie.storage.map.Folding;
+import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
@@ -58,7 +58,7 @@ final class AvailabilityCheck {
 
     private static final int MAX_REPAIR_ROUNDS = 40;
 
-    private static final String BUCKET = ExpiryInterceptor.PREFIX;
+    private static final String BUCKET = ExpiryInterceptor.BUCKET_PREFIX;
 
     /** A feed retains tombstones, so it has a bucket of its own. */
     private static final String FEED_BUCKET = BUCKET + "-feed";
@@ -69,7 +69,7 @@ final class AvailabilityCheck {
     private final List<String> failures = new ArrayList<>();
     private String phase = "after the faults";
     private @Nullable CausalContext deletedContext;
-    private int ids;
+    private int nextId;
 
     /**
      * @param usedStrongKeys keys that were written during the faults, for which proposers may have
@@ -93,114 +93,118 @@ final class AvailabilityCheck {
         Command feed =
                 new Command.SetBucket(
                         FEED_BUCKET, BucketProperties.DEFAULT.withFeed(86_400_000, 1));
-        expect(
-                ProposalResult.Agreed.class,
+        sendAndExpect(
+                ProposalResult.Committed.class,
                 "bucket change",
-                (node, done) -> node.propose(feed, TIMEOUT_NANOS, done::accept));
+                (node, listener) -> node.propose(feed, TIMEOUT_NANOS, listener::accept));
         repair();
-        sendEveryKind();
+        sendEveryRequestType();
 
         phase = "after purges, folds and expiry";
-        cluster.schedule().time().pass(awaitsFolds ? Folding.RETRY_MILLIS : SETTLE_MILLIS);
-        int folds = folds();
+        cluster.scheduler()
+                .time()
+                .advanceMillis(awaitsFolds ? CounterFolding.RETRY_WINDOW_MILLIS : SETTLE_MILLIS);
+        int foldsBefore = foldCount();
         repair();
-        for (int round = 0; awaitsFolds && folds() == folds && round < MAX_REPAIR_ROUNDS; round++) {
+        for (int round = 0;
+                awaitsFolds && foldCount() == foldsBefore && round < MAX_REPAIR_ROUNDS;
+                round++) {
             repair();
         }
-        sendEveryKind();
+        sendEveryRequestType();
 
         phase = "after a step of all clocks and a restart";
         setClocks(clockStepMillis);
         Machine restarted = anyServer().machine();
         restarted.crash();
         restarted.start();
-        cluster.schedule().time().pass(SETTLE_MILLIS);
-        sendEveryKind();
+        cluster.scheduler().time().advanceMillis(SETTLE_MILLIS);
+        sendEveryRequestType();
         return failures;
     }
 
     private void setClocks(long skewMillis) {
         cluster.machines().forEach(machine -> machine.setClockSkewMillis(skewMillis));
-        cluster.schedule().time().pass(SETTLE_MILLIS);
+        cluster.scheduler().time().advanceMillis(SETTLE_MILLIS);
     }
 
     private void repair() {
-        cluster.servers().forEach(server -> server.node().repair().startRound(_ -> {}));
-        cluster.schedule().time().pass(5_000);
+        cluster.servingProcesses().forEach(server -> server.node().repair().startRound(_ -> {}));
+        cluster.scheduler().time().advanceMillis(5_000);
     }
 
-    private int folds() {
-        return cluster.marks().getOrDefault(Event.TOTALS_FOLDED, 0);
+    private int foldCount() {
+        return cluster.eventCounts().getOrDefault(Event.COUNTER_TOTALS_FOLDED, 0);
     }
 
-    private void sendEveryKind() {
+    private void sendEveryRequestType() {
         long nowMillis = Value.NO_TIME;
-        for (SimulatedProcess server : cluster.servers()) {
+        for (SimulatedProcess server : cluster.servingProcesses()) {
             long millis = server.node().clusterMillis();
             if (millis == Value.NO_TIME) {
                 failures.add(phase + ": " + server.machine().id() + " rejects a time to live");
             }
             nowMillis = Math.max(nowMillis, millis);
         }
-        Content lasting = NamedValues.named("lasting", 0);
-        Content expiring = lasting.expiringAt(Math.max(0, nowMillis) + TTL_MILLIS);
-        useOrdinaryKeys(lasting, expiring);
+        Content permanent = NamedValues.create("lasting", 0);
+        Content expiring = permanent.expiringAt(Math.max(0, nowMillis) + TTL_MILLIS);
+        useOrdinaryKeys(permanent, expiring);
         useMap();
-        useStrongKeys(lasting, expiring);
-        useTransactions(lasting);
-        scan();
+        useStrongKeys(permanent, expiring);
+        useTransactions(permanent);
+        useListingsRangesAndFeeds();
     }
 
-    private void useOrdinaryKeys(Content lasting, Content expiring) {
+    private void useOrdinaryKeys(Content permanent, Content expiring) {
         get(key("deleted"), deletedContext);
-        CausalContext written = put(key("deleted"), lasting, deletedContext);
+        CausalContext written = put(key("deleted"), permanent, deletedContext);
         deletedContext = put(key("deleted"), Tombstone.TOMBSTONE, written);
         get(key("expiring"), put(key("expiring"), expiring, null));
-        put(key(FEED_BUCKET, "followed"), lasting, null);
+        put(key(FEED_BUCKET, "followed"), permanent, null);
     }
 
     private void useMap() {
         List<MapEntry> element = List.of(MapEntry.element("s", "e"));
-        update(List.of(MapEntry.counter("n", "", 1)), List.of());
-        for (int i = 0; i <= Folding.KEPT_TOTALS; i++) {
-            update(List.of(MapEntry.counter("n", "id" + ids++, 1)), List.of());
+        updateMap(List.of(MapEntry.counter("n", "", 1)), List.of());
+        for (int i = 0; i <= CounterFolding.MAX_UNFOLDED_TOTALS; i++) {
+            updateMap(List.of(MapEntry.counter("n", "id" + nextId++, 1)), List.of());
         }
-        update(element, List.of());
-        update(List.of(), element);
+        updateMap(element, List.of());
+        updateMap(List.of(), element);
         get(key("map"), null);
     }
 
-    private void useStrongKeys(Content lasting, Content expiring) {
+    private void useStrongKeys(Content permanent, Content expiring) {
         for (Key key : usedStrongKeys) {
-            change(key, lasting, null);
+            writeStrong(key, permanent, null);
         }
         for (int i = 0; i < 8; i++) {
             Key key = key("deleted" + i);
-            change(key, lasting, i == 0 ? "id" + ids++ : null);
-            change(key, Tombstone.TOMBSTONE, null);
-            expect(
+            writeStrong(key, permanent, i == 0 ? "id" + nextId++ : null);
+            writeStrong(key, Tombstone.TOMBSTONE, null);
+            sendAndExpect(
                     StrongOutcome.Absent.class,
                     "strong read",
-                    (node, done) ->
+                    (node, listener) ->
                             node.strongKeys()
-                                    .strong(
+                                    .execute(
                                             new StrongRequest(
                                                     key,
                                                     StrongRequest.Read.READ,
                                                     null,
                                                     TIMEOUT_NANOS),
-                                            done::accept));
-            change(key("expiring" + i), expiring, null);
+                                            listener::accept));
+            writeStrong(key("expiring" + i), expiring, null);
         }
-        change(key(FEED_BUCKET, "followed"), lasting, null);
+        writeStrong(key(FEED_BUCKET, "followed"), permanent, null);
     }
 
-    private void useTransactions(Content lasting) {
+    private void useTransactions(Content permanent) {
         List<Key> keys = List.of(key("left"), key("right"));
-        for (Value value : List.of(lasting, Tombstone.TOMBSTONE)) {
+        for (Value value : List.of(permanent, Tombstone.TOMBSTONE)) {
             TransactionRequest request =
                     new TransactionRequest(
-                            "available" + ids++,
+                            "available" + nextId++,
                             keys.stream()
                                     .map(key ->
                                             new TransactionRequest.Part(
@@ -208,27 +212,28 @@ final class AvailabilityCheck {
                                     .toList(),
                             null,
                             TIMEOUT_NANOS);
-            expect(
+            sendAndExpect(
                     TransactionOutcome.Committed.class,
                     "transaction",
-                    (node, done) -> node.strongKeys().transact(request, done::accept));
-            expect(
+                    (node, listener) -> node.strongKeys().transact(request, listener::accept));
+            sendAndExpect(
                     SnapshotOutcome.Taken.class,
                     "snapshot",
-                    (node, done) -> node.strongKeys().snapshot(keys, TIMEOUT_NANOS, done::accept));
+                    (node, listener) ->
+                            node.strongKeys().snapshot(keys, TIMEOUT_NANOS, listener::accept));
         }
     }
 
-    private void scan() {
+    private void useListingsRangesAndFeeds() {
         ListRequest list = new ListRequest(BUCKET, new byte[0], null, 100, TIMEOUT_NANOS);
-        expect(
+        sendAndExpect(
                 ListOutcome.Listed.class,
                 "listing",
-                (node, done) -> node.ordinaryKeys().list(list, done::accept));
-        expect(
+                (node, listener) -> node.ordinaryKeys().list(list, listener::accept));
+        sendAndExpect(
                 ListOutcome.Listed.class,
                 "strong listing",
-                (node, done) -> node.strongKeys().listStrong(list, done::accept));
+                (node, listener) -> node.strongKeys().listStrong(list, listener::accept));
         for (PartitionId partition : cluster.partitioner().all()) {
             RangeRequest range =
                     new RangeRequest(
@@ -237,96 +242,106 @@ final class AvailabilityCheck {
                             1 << 20,
                             null,
                             TIMEOUT_NANOS);
-            expect(
+            sendAndExpect(
                     RangeOutcome.Page.class,
                     "range read",
-                    (node, done) -> node.ordinaryKeys().range(range, done::accept));
-            expect(
+                    (node, listener) -> node.ordinaryKeys().range(range, listener::accept));
+            sendAndExpect(
                     RangeOutcome.Page.class,
                     "strong range read",
-                    (node, done) -> node.strongKeys().rangeStrong(range, done::accept));
+                    (node, listener) -> node.strongKeys().rangeStrong(range, listener::accept));
         }
         for (boolean isStrong : List.of(false, true)) {
-            ChangeFilter all =
+            ChangeFilter filter =
                     new ChangeFilter(
                             FEED_BUCKET,
                             isStrong,
                             new byte[0],
                             0,
                             cluster.partitioner().partitions());
-            FeedRequest feed = new FeedRequest(all, null, false, 100, 0, TIMEOUT_NANOS);
-            expect(
+            FeedRequest feed = new FeedRequest(filter, null, false, 100, 0, TIMEOUT_NANOS);
+            sendAndExpect(
                     FeedOutcome.Events.class,
                     "feed",
-                    (node, done) -> node.feeds().changes(feed, done::accept));
+                    (node, listener) -> node.feeds().changes(feed, listener::accept));
         }
     }
 
-    private void get(Key key, @Nullable CausalContext seen) {
-        GetRequest request = new GetRequest(key, seen, null, null, anyKind(), TIMEOUT_NANOS);
-        expect(
+    private void get(Key key, @Nullable CausalContext context) {
+        GetRequest request =
+                new GetRequest(key, context, null, null, randomQuorumKind(), TIMEOUT_NANOS);
+        sendAndExpect(
                 ReadOutcome.Read.class,
                 "read of " + key,
-                (node, done) -> node.ordinaryKeys().get(request, done::accept));
+                (node, listener) -> node.ordinaryKeys().get(request, listener::accept));
     }
 
-    private @Nullable CausalContext put(Key key, Value value, @Nullable CausalContext seen) {
-        return put(key, new KeyWrite.Store(value), seen);
+    private @Nullable CausalContext put(Key key, Value value, @Nullable CausalContext context) {
+        return put(key, new KeyWrite.Store(value), context);
     }
 
-    private @Nullable CausalContext put(Key key, KeyWrite action, @Nullable CausalContext seen) {
+    private @Nullable CausalContext put(Key key, KeyWrite action, @Nullable CausalContext context) {
         PutRequest request =
-                new PutRequest(key, action, seen, null, null, null, anyKind(), TIMEOUT_NANOS, null);
+                new PutRequest(
+                        key,
+                        action,
+                        context,
+                        null,
+                        null,
+                        null,
+                        randomQuorumKind(),
+                        TIMEOUT_NANOS,
+                        null);
         WriteOutcome.Written written =
-                expect(
+                sendAndExpect(
                         WriteOutcome.Written.class,
                         "write of " + key,
-                        (node, done) -> node.ordinaryKeys().put(request, done::accept));
+                        (node, listener) -> node.ordinaryKeys().put(request, listener::accept));
         return written == null ? null : written.context();
     }
 
-    private void update(List<MapEntry> added, List<MapEntry> removed) {
+    private void updateMap(List<MapEntry> added, List<MapEntry> removed) {
         put(
                 key("map"),
                 new KeyWrite.UpdateMap(new MapUpdate(added, removed, List.of(), 1 << 20)),
                 null);
     }
 
-    private void change(Key key, Value value, @Nullable String requestId) {
+    private void writeStrong(Key key, Value value, @Nullable String requestId) {
         StrongRequest request =
                 new StrongRequest(
                         key,
                         new StrongRequest.Change(Condition.Always.ALWAYS, value, requestId),
                         null,
                         TIMEOUT_NANOS);
-        expect(
+        sendAndExpect(
                 StrongOutcome.Changed.class,
                 "strong write of " + key,
-                (node, done) -> node.strongKeys().strong(request, done::accept));
+                (node, listener) -> node.strongKeys().execute(request, listener::accept));
     }
 
     /** Sends one request through any node, and returns its outcome if that is the expected one. */
-    private <T> @Nullable T expect(
-            Class<T> success, String name, BiConsumer<Node, Consumer<Object>> request) {
+    private <T> @Nullable T sendAndExpect(
+            Class<T> expectedType, String name, BiConsumer<Node, Consumer<Object>> request) {
         List<Object> outcomes = new ArrayList<>();
         Node node = anyServer().node();
         request.accept(node, outcomes::add);
-        long deadline = cluster.schedule().now() + 2 * TIMEOUT_NANOS;
-        while (outcomes.isEmpty() && cluster.schedule().now() < deadline) {
-            cluster.schedule().time().pass(5);
+        long deadline = cluster.scheduler().now() + 2 * TIMEOUT_NANOS;
+        while (outcomes.isEmpty() && cluster.scheduler().now() < deadline) {
+            cluster.scheduler().time().advanceMillis(5);
         }
-        if (outcomes.size() == 1 && success.isInstance(outcomes.getFirst())) {
-            return success.cast(outcomes.getFirst());
+        if (outcomes.size() == 1 && expectedType.isInstance(outcomes.getFirst())) {
+            return expectedType.cast(outcomes.getFirst());
         }
         failures.add(phase + ": " + name + " through " + node.self() + " ended with " + outcomes);
         return null;
     }
 
     private SimulatedProcess anyServer() {
-        return cluster.servers().get(random.nextInt(cluster.servers().size()));
+        return cluster.servingProcesses().get(random.nextInt(cluster.servingProcesses().size()));
     }
 
-    private Quorum.Kind anyKind() {
+    private Quorum.Kind randomQuorumKind() {
         List<Quorum.Kind> kinds = List.of(Quorum.Kind.values());
         return kinds.get(random.nextInt(kinds.size()));
     }

@@ -24,55 +24,55 @@ class AvailabilitySimulationTest {
 
     private static void run(Seeds seeds) {
         List<String> failures = new ArrayList<>();
-        Set<Event> seen = EnumSet.noneOf(Event.class);
+        Set<Event> observedEvents = EnumSet.noneOf(Event.class);
         for (long seed : seeds) {
             List<SimulatedCluster> clusters = new ArrayList<>();
-            List<StrongPlot> plots = new ArrayList<>();
+            List<StrongKeyWorkload> workloads = new ArrayList<>();
             Simulation.run(
-                    Scenario.ofChanges(seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE),
+                    Scenario.withRingChanges(seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());
-                        plots.add(new StrongPlot(script.cluster()));
-                        plots.getFirst().start();
+                        workloads.add(new StrongKeyWorkload(script.cluster()));
+                        workloads.getFirst().start();
                     });
             SimulatedCluster cluster = clusters.getFirst();
-            assertThat(plots.getFirst().finish()).as("seed %d", seed).isEmpty();
-            Map<Event, Integer> before = Map.copyOf(cluster.marks());
+            assertThat(workloads.getFirst().finish()).as("seed %d", seed).isEmpty();
+            Map<Event, Integer> countsBefore = Map.copyOf(cluster.eventCounts());
 
-            new AvailabilityCheck(cluster, plots.getFirst().clients().keys())
+            new AvailabilityCheck(cluster, workloads.getFirst().clients().keys())
                     .run(
                             CLOCK_STEPS_MILLIS[(int) (seed % CLOCK_STEPS_MILLIS.length)],
                             seed % 5 == 1)
                     .forEach(failure -> failures.add("seed " + seed + ", " + failure));
 
-            cluster.marks()
+            cluster.eventCounts()
                     .forEach((event, count) -> {
-                        if (count > before.getOrDefault(event, 0)) {
-                            seen.add(event);
+                        if (count > countsBefore.getOrDefault(event, 0)) {
+                            observedEvents.add(event);
                         }
                     });
         }
         assertThat(failures).isEmpty();
-        assertThat(seen)
+        assertThat(observedEvents)
                 .contains(
-                        Event.TOMBSTONE_COLLECTED,
-                        Event.STRONG_TOMBSTONE_COLLECTED,
-                        Event.TOTALS_FOLDED,
+                        Event.TOMBSTONE_PURGED,
+                        Event.STRONG_TOMBSTONE_PURGED,
+                        Event.COUNTER_TOTALS_FOLDED,
                         Event.RECORD_EXPIRED,
                         Event.REGISTER_EXPIRED);
     }
 
     @Test
     @Tag("ci")
-    void aSettledClusterServesEveryRequestAtTheFirstAttempt() {
+    void healedClusterServesEveryRequestAtFirstAttempt() {
         run(CI_SEEDS);
     }
 
     @Test
     @Tag("long")
     @Tag("strong-keys")
-    void theSameHoldsForManySeeds() {
-        run(Seeds.ofLongRun(LONG_SEEDS));
+    void healedClusterServesEveryRequestForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
 }

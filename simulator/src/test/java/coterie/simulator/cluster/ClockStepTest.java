@@ -21,104 +21,107 @@ class ClockStepTest {
 
     private static final long HOUR_MILLIS = 3_600_000;
 
-    private final ExpiringCluster nodes = new ExpiringCluster(ExpiryFault.NONE);
+    private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
 
     private void write(Content value) {
-        nodes.put(0, value, null, 3);
-        nodes.putStrong(0, value);
+        cluster.put(0, value, null, 3);
+        cluster.putStrong(0, value);
     }
 
     private void assertSurvivesARestartOfAllNodes() {
-        nodes.pass(15_000);
-        nodes.machines.forEach(Machine::crash);
-        nodes.machines.forEach(Machine::start);
-        nodes.pass(20_000);
-        assertThat(nodes.node(0).clockStatus()).isEqualTo(ClockStatus.HEALTHY);
-        assertThat(nodes.get(0)).containsExactly("a");
-        assertThat(nodes.strong(0, StrongRequest.Read.READ))
+        cluster.advanceMillis(15_000);
+        cluster.machines.forEach(Machine::crash);
+        cluster.machines.forEach(Machine::start);
+        cluster.advanceMillis(20_000);
+        assertThat(cluster.node(0).clockStatus()).isEqualTo(ClockStatus.HEALTHY);
+        assertThat(cluster.get(0)).containsExactly("a");
+        assertThat(cluster.executeStrong(0, StrongRequest.Read.READ))
                 .isInstanceOf(StrongOutcome.Found.class);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {2_000, -4_000})
-    void aSmallStepIsFollowedAtOnce(long millis) {
-        nodes.setClocks(millis);
-        write(nodes.value(0, "a", HOUR_MILLIS));
-        nodes.restart(2);
-        nodes.pass(4_000);
+    void clusterTimeFollowsSmallStepImmediately(long millis) {
+        cluster.setAllClockSkews(millis);
+        write(cluster.expiringValue(0, "a", HOUR_MILLIS));
+        cluster.restart(2);
+        cluster.advanceMillis(4_000);
 
-        for (int node = 0; node < nodes.machines.size(); node++) {
-            assertThat(nodes.node(node).clockStatus()).isEqualTo(ClockStatus.HEALTHY);
-            assertThat(nodes.node(node).clock().offsetSeconds()).isBetween(-0.1, 0.1);
+        for (int node = 0; node < cluster.machines.size(); node++) {
+            assertThat(cluster.node(node).clockStatus()).isEqualTo(ClockStatus.HEALTHY);
+            assertThat(cluster.node(node).clock().offsetSeconds()).isBetween(-0.1, 0.1);
         }
     }
 
     @Test
-    void aTimeToLiveThatBeginsAfterALargeStepCountsFromTheNewTime() {
-        nodes.setClocks(8 * HOUR_MILLIS);
-        assertThat(nodes.node(0).clusterMillis()).isEqualTo(Value.NO_TIME);
-        nodes.pass(1_500);
-        assertThat(nodes.node(0).clockStatus())
+    void ttlSetAfterLargeStepCountsFromNewTime() {
+        cluster.setAllClockSkews(8 * HOUR_MILLIS);
+        assertThat(cluster.node(0).clusterMillis()).isEqualTo(Value.NO_TIME);
+        cluster.advanceMillis(1_500);
+        assertThat(cluster.node(0).clockStatus())
                 .isEqualTo(new ClockStatus(false, false, 8 * 3_600, 0));
 
-        write(nodes.value(0, "a", 4 * HOUR_MILLIS));
+        write(cluster.expiringValue(0, "a", 4 * HOUR_MILLIS));
 
         assertSurvivesARestartOfAllNodes();
     }
 
     @Test
-    void anExpiryTimeFromAClockThatWasSetBackHasNotPassed() {
-        nodes.setClocks(-8 * HOUR_MILLIS);
-        nodes.pass(1_500);
+    void valueWrittenAfterBackwardStepDoesNotExpireEarly() {
+        cluster.setAllClockSkews(-8 * HOUR_MILLIS);
+        cluster.advanceMillis(1_500);
 
         write(
-                NamedValues.named("a", 0)
-                        .expiringAt(nodes.machines.getFirst().wallMillis() + 4 * HOUR_MILLIS));
+                NamedValues.create("a", 0)
+                        .expiringAt(cluster.machines.getFirst().wallMillis() + 4 * HOUR_MILLIS));
 
         assertSurvivesARestartOfAllNodes();
     }
 
     @Test
-    void aStepOfOneClockIsReportedAndMovesNothing() {
-        nodes.machines.getFirst().setClockSkewMillis(HOUR_MILLIS);
-        nodes.pass(12_000);
+    void stepOfOneClockIsReportedAndDoesNotMoveClusterTime() {
+        cluster.machines.getFirst().setClockSkewMillis(HOUR_MILLIS);
+        cluster.advanceMillis(12_000);
 
-        assertThat(nodes.node(0).clockStatus()).isEqualTo(new ClockStatus(false, false, 0, 3_600));
-        assertThat(nodes.node(0).clusterMillis() - nodes.machines.getLast().wallMillis())
+        assertThat(cluster.node(0).clockStatus())
+                .isEqualTo(new ClockStatus(false, false, 0, 3_600));
+        assertThat(cluster.node(0).clusterMillis() - cluster.machines.getLast().wallMillis())
                 .isBetween(-100L, 100L);
     }
 
     @Test
-    void clocksThatWereWrongAtTheStartCountOnceTheyAreCorrected() {
-        nodes.machines.forEach(Machine::crash);
-        for (int node = 0; node < nodes.machines.size(); node++) {
-            nodes.machines.get(node).setClockSkewMillis(node * HOUR_MILLIS);
+    void clusterTimeBecomesAvailableOnceWrongClocksAreCorrected() {
+        cluster.machines.forEach(Machine::crash);
+        for (int node = 0; node < cluster.machines.size(); node++) {
+            cluster.machines.get(node).setClockSkewMillis(node * HOUR_MILLIS);
         }
-        nodes.machines.forEach(Machine::start);
-        nodes.pass(10_000);
-        assertThat(nodes.node(0).clockStatus().missing()).isTrue();
+        cluster.machines.forEach(Machine::start);
+        cluster.advanceMillis(10_000);
+        assertThat(cluster.node(0).clockStatus().missing()).isTrue();
 
-        nodes.setClocks(0);
-        nodes.pass(5_000);
+        cluster.setAllClockSkews(0);
+        cluster.advanceMillis(5_000);
 
-        assertThat(nodes.node(0).clockStatus()).isEqualTo(ClockStatus.HEALTHY);
+        assertThat(cluster.node(0).clockStatus()).isEqualTo(ClockStatus.HEALTHY);
     }
 
     @Test
-    void aLargeStepDoesNotPurgeADeleteThatAValidCursorNeeds() {
-        Command feed =
+    void largeStepDoesNotPurgeTombstoneThatValidFeedCursorNeeds() {
+        Command enableFeed =
                 new Command.SetBucket(
-                        ExpiringCluster.KEY.bucket(),
+                        FourNodeCluster.KEY.bucket(),
                         BucketProperties.DEFAULT.withFeed(HOUR_MILLIS, 1));
-        nodes.ask(listener ->
-                nodes.node(0).propose(feed, ExpiringCluster.TIMEOUT_NANOS, listener::accept));
-        nodes.putStrong(0, NamedValues.named("a", 0));
-        nodes.strong(0, new StrongRequest.Change(Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
-        nodes.pass(100);
+        cluster.sendAndAwait(listener ->
+                cluster.node(0)
+                        .propose(enableFeed, FourNodeCluster.TIMEOUT_NANOS, listener::accept));
+        cluster.putStrong(0, NamedValues.create("a", 0));
+        cluster.executeStrong(
+                0, new StrongRequest.Change(Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
+        cluster.advanceMillis(100);
 
-        nodes.setClocks(8 * HOUR_MILLIS);
-        nodes.repair();
+        cluster.setAllClockSkews(8 * HOUR_MILLIS);
+        cluster.repair();
 
-        assertThat(nodes.count(Event.STRONG_TOMBSTONE_COLLECTED)).isZero();
+        assertThat(cluster.eventCount(Event.STRONG_TOMBSTONE_PURGED)).isZero();
     }
 }

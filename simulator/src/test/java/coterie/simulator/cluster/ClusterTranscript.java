@@ -35,14 +35,14 @@ final class ClusterTranscript {
     private static final int REPLICAS = 3;
     private static final String CLIENT = "client";
 
-    private final TracedScheduler schedule = new TracedScheduler(new TraceHash((_, _, _) -> {}));
-    private final Scribe scribe = new Scribe(schedule);
-    private final TranscriptFormatter shorthand = scribe.shorthand();
+    private final TracedScheduler scheduler = new TracedScheduler(new TraceHash((_, _, _) -> {}));
+    private final TranscriptRecorder recorder = new TranscriptRecorder(scheduler);
+    private final TranscriptFormatter formatter = recorder.formatter();
     private final SimulatedCluster cluster;
-    private final ResponseChecker judge;
+    private final ResponseChecker checker;
     private Key key;
     private @Nullable CausalContext context;
-    private int served;
+    private int successCount;
 
     /** A cluster of nodes n1, n2 and so on, all up and connected. Nothing is written down yet. */
     ClusterTranscript(int nodes) {
@@ -51,62 +51,62 @@ final class ClusterTranscript {
 
     /** The same, whose nodes may or may not keep hints for each other. */
     ClusterTranscript(int nodes, boolean hints) {
-        this(Scenario.staged(nodes, hints));
+        this(Scenario.forTranscript(nodes, hints));
     }
 
     /** A cluster of a staged scenario. */
     ClusterTranscript(Scenario scenario) {
         this.cluster =
                 new SimulatedCluster(
-                        scenario, schedule, new SplittableRandom(scenario.seed()), scribe);
-        this.judge = new ResponseChecker(cluster);
+                        scenario, scheduler, new SplittableRandom(scenario.seed()), recorder);
+        this.checker = new ResponseChecker(cluster);
         this.key = keyOf(scenario);
         cluster.machines().forEach(Machine::start);
-        rest();
+        settle();
     }
 
     /** The first key that n1, n2 and n3 hold, in this order: the story is easier to follow. */
     private static Key keyOf(Scenario scenario) {
-        List<NodeId> wanted = scenario.nodes().stream().limit(REPLICAS).toList();
+        List<NodeId> firstNodes = scenario.nodes().stream().limit(REPLICAS).toList();
         return scenario.keys().stream()
-                .filter(key -> listOf(scenario.ring(), key).primaries().equals(wanted))
+                .filter(key -> preferenceList(scenario.ring(), key).primaries().equals(firstNodes))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static PreferenceList listOf(Ring ring, Key key) {
+    private static PreferenceList preferenceList(Ring ring, Key key) {
         int replicas = Math.min(REPLICAS, ring.members().size());
         return ring.preferenceList(ring.partitioner().of(key), replicas);
     }
 
     /** Begins to write down, at a time that counts as 0. */
-    void record() {
-        scribe.begin(null);
+    void startRecording() {
+        recorder.start(null);
     }
 
     /** The same, and leaves out what nodes say of other partitions than the key's. */
-    void recordKey() {
-        scribe.begin(cluster.scenario().ring().partitioner().of(key));
+    void startRecordingKeyPartition() {
+        recorder.start(cluster.scenario().ring().partitioner().of(key));
     }
 
     /** Lets time pass. */
-    void pass(long millis) {
-        schedule.time().pass(millis);
+    void advanceMillis(long millis) {
+        scheduler.time().advanceMillis(millis);
     }
 
     /** Lets time pass until nothing is in progress any more: connections, too, are back by then. */
-    void rest() {
-        pass(5_000);
+    void settle() {
+        advanceMillis(5_000);
     }
 
     /** The client writes a value through a node, with the context that it has. */
     void write(String node, String value, int n, int w) {
-        put(node, NamedValues.named(value, 0), n, w, Quorum.Kind.STRICT);
+        put(node, NamedValues.create(value, 0), n, w, Quorum.Kind.STRICT);
     }
 
     /** The same, and fallbacks may stand in. */
     void sloppyWrite(String node, String value, int n, int w) {
-        put(node, NamedValues.named(value, 0), n, w, Quorum.Kind.SLOPPY);
+        put(node, NamedValues.create(value, 0), n, w, Quorum.Kind.SLOPPY);
     }
 
     /** The client deletes the key through a node, with the context that it has. */
@@ -115,22 +115,22 @@ final class ClusterTranscript {
     }
 
     private void put(String node, Value value, int n, int w, Quorum.Kind kind) {
-        RequestedQuorum ask = new RequestedQuorum(n, new ReplicaCount.Exactly(w), kind, n, w);
-        scribe.line(
+        RequestedQuorum quorum = new RequestedQuorum(n, new ReplicaCount.Exactly(w), kind, n, w);
+        recorder.addLine(
                 CLIENT + " → " + node,
                 "put "
                         + key
                         + " "
-                        + NamedValues.name(value)
-                        + shorthand.after(context)
+                        + NamedValues.nameOf(value)
+                        + formatter.contextSuffix(context)
                         + ", N="
                         + n
                         + " W="
                         + w
                         + (kind == Quorum.Kind.SLOPPY ? ", sloppy" : ""));
         SimulatedProcess process = process(node);
-        ResponseChecker.Writing writing =
-                judge.writing(process, key, ask, context, value, TIMEOUT_NANOS, CLIENT);
+        ResponseChecker.PendingWrite pendingWrite =
+                checker.beginWrite(process, key, quorum, context, value, TIMEOUT_NANOS, CLIENT);
         process.node()
                 .ordinaryKeys()
                 .put(
@@ -138,14 +138,15 @@ final class ClusterTranscript {
                                 key,
                                 value,
                                 context,
-                                ask.n(),
-                                ask.count(),
-                                ask.kind(),
+                                quorum.n(),
+                                quorum.count(),
+                                quorum.kind(),
                                 TIMEOUT_NANOS),
-                        writing.request()
-                                .answer(outcome -> {
-                                    scribe.line(node + " → " + CLIENT, shorthand.of(outcome));
-                                    keep(writing.check(outcome));
+                        pendingWrite
+                                .request()
+                                .withResponseChecks(outcome -> {
+                                    recorder.addLine(node + " → " + CLIENT, formatter.of(outcome));
+                                    recordResponse(pendingWrite.check(outcome));
                                 }));
     }
 
@@ -160,8 +161,8 @@ final class ClusterTranscript {
     }
 
     /** The client reads the key, and wants to see all that it saw when it had this context. */
-    void readAfter(@Nullable CausalContext seen, String node, int n, int r) {
-        get(node, n, r, Quorum.Kind.SLOPPY, seen);
+    void readWithMinContext(@Nullable CausalContext minContext, String node, int n, int r) {
+        get(node, n, r, Quorum.Kind.SLOPPY, minContext);
     }
 
     /** The context that the client has. */
@@ -173,80 +174,87 @@ final class ClusterTranscript {
         get(node, n, r, kind, null);
     }
 
-    private void get(String node, int n, int r, Quorum.Kind kind, @Nullable CausalContext atLeast) {
-        RequestedQuorum ask = new RequestedQuorum(n, new ReplicaCount.Exactly(r), kind, n, r);
+    private void get(
+            String node, int n, int r, Quorum.Kind kind, @Nullable CausalContext minContext) {
+        RequestedQuorum quorum = new RequestedQuorum(n, new ReplicaCount.Exactly(r), kind, n, r);
         String sloppy = kind == Quorum.Kind.SLOPPY ? ", sloppy" : "";
-        scribe.line(CLIENT + " → " + node, "get " + key + ", N=" + n + " R=" + r + sloppy);
+        recorder.addLine(CLIENT + " → " + node, "get " + key + ", N=" + n + " R=" + r + sloppy);
         SimulatedProcess process = process(node);
-        ResponseChecker.Reading reading =
-                judge.reading(process, key, ask, atLeast, TIMEOUT_NANOS, CLIENT);
+        ResponseChecker.PendingRead pendingRead =
+                checker.beginRead(process, key, quorum, minContext, TIMEOUT_NANOS, CLIENT);
         process.node()
                 .ordinaryKeys()
                 .get(
                         new GetRequest(
-                                key, atLeast, ask.n(), ask.count(), ask.kind(), TIMEOUT_NANOS),
-                        reading.request()
-                                .answer(outcome -> {
-                                    scribe.line(node + " → " + CLIENT, shorthand.of(outcome));
-                                    keep(reading.check(outcome));
+                                key,
+                                minContext,
+                                quorum.n(),
+                                quorum.count(),
+                                quorum.kind(),
+                                TIMEOUT_NANOS),
+                        pendingRead
+                                .request()
+                                .withResponseChecks(outcome -> {
+                                    recorder.addLine(node + " → " + CLIENT, formatter.of(outcome));
+                                    recordResponse(pendingRead.check(outcome));
                                 }));
     }
 
-    private void keep(@Nullable CausalContext told) {
-        served += told == null ? 0 : 1;
-        context = told == null ? context : told;
+    private void recordResponse(@Nullable CausalContext responseContext) {
+        successCount += responseContext == null ? 0 : 1;
+        context = responseContext == null ? context : responseContext;
     }
 
     /** How many reads and writes have been answered, but for those that failed. */
-    int served() {
-        return served;
+    int successCount() {
+        return successCount;
     }
 
     /** The client goes on as one that has seen nothing. */
-    void forgetContext() {
+    void clearContext() {
         context = null;
     }
 
     /** A node's process dies, and its disks forget what they had not synced. */
     void crash(String node) {
-        scribe.line(node, "crashes");
+        recorder.addLine(node, "crashes");
         machine(node).crash();
     }
 
     /** A node's process starts again. */
     void start(String node) {
-        scribe.line(node, "starts");
+        recorder.addLine(node, "starts");
         machine(node).start();
     }
 
     /** A node does nothing for so long. */
     void stall(String node, long millis) {
-        scribe.line(node, "stalls for " + millis + " ms");
+        recorder.addLine(node, "stalls for " + millis + " ms");
         process(node).stall(0, millis * Scenario.MILLIS);
     }
 
     /** A node's disks are lost, and its process with them. */
     void wipe(String node) {
         crash(node);
-        scribe.line(node, "loses its disks");
-        machine(node).wipe(IntStream.range(0, machine(node).shards()).boxed().toList());
+        recorder.addLine(node, "loses its disks");
+        machine(node).wipe(IntStream.range(0, machine(node).shardCount()).boxed().toList());
     }
 
     /** A record rots on a node's disk. */
-    void damage(String node) {
-        scribe.line(node, "record of " + key + " rots");
-        machine(node).damage(key);
+    void corruptRecord(String node) {
+        recorder.addLine(node, "record of " + key + " rots");
+        machine(node).corruptRecord(key);
     }
 
     /** A node compares all that it holds with all of its peers. */
-    void compare(String node) {
-        scribe.line(node, "begins a round of anti-entropy");
+    void startRepairRound(String node) {
+        recorder.addLine(node, "begins a round of anti-entropy");
         process(node).node().repair().startRound(_ -> {});
     }
 
     /** A node hears a message that no other one has any reason to send. */
-    void hear(String node, String from, Message message) {
-        process(node).hear(new NodeId(from), message);
+    void injectMessage(String node, String from, Message message) {
+        process(node).deliver(new NodeId(from), message);
     }
 
     /** Whether a node has verified what it had forgotten. */
@@ -255,7 +263,7 @@ final class ClusterTranscript {
     }
 
     /** The client turns to another key, of which it has seen nothing. */
-    void turnTo(int number) {
+    void selectKey(int number) {
         key = cluster.scenario().keys().get(number);
         context = null;
     }
@@ -271,28 +279,28 @@ final class ClusterTranscript {
     }
 
     /** What a node's disk holds under the client's key. */
-    RecordLookup durably(String node) {
-        return machine(node).durably(key);
+    RecordLookup durableRecord(String node) {
+        return machine(node).durableRecord(key);
     }
 
     /** How often something happened since the beginning. */
-    int count(Event event) {
-        return cluster.marks().getOrDefault(event, 0);
+    int eventCount(Event event) {
+        return cluster.eventCounts().getOrDefault(event, 0);
     }
 
     /** Cuts a node off from every other one. */
-    void cutOff(String node) {
-        scribe.line(node, "is cut off");
+    void isolate(String node) {
+        recorder.addLine(node, "is cut off");
         for (NodeId other : cluster.scenario().nodes()) {
-            cluster.network().cut(new NodeId(node), other);
-            cluster.network().cut(other, new NodeId(node));
+            cluster.network().block(new NodeId(node), other);
+            cluster.network().block(other, new NodeId(node));
         }
     }
 
     /** Ends all cuts. */
-    void mend() {
-        scribe.line("network", "is whole again");
-        cluster.network().mend();
+    void healNetwork() {
+        recorder.addLine("network", "is whole again");
+        cluster.network().heal();
     }
 
     Network network() {
@@ -313,7 +321,7 @@ final class ClusterTranscript {
 
     /** The rules that the cluster broke. */
     List<Violation> violations() {
-        return cluster.findings().violations();
+        return cluster.violations().toList();
     }
 
     /**
@@ -321,16 +329,18 @@ final class ClusterTranscript {
      *
      * @param title a sentence or two, as comment lines
      */
-    String text(String title) {
-        PreferenceList list = listOf(cluster.scenario().ring(), key);
+    String render(String title) {
+        PreferenceList list = preferenceList(cluster.scenario().ring(), key);
         StringBuilder text = new StringBuilder();
         title.lines().forEach(line -> text.append("# ").append(line).append('\n'));
         text.append("# Preference list of ").append(key).append(": ").append(list).append('\n');
-        scribe.lines().forEach(line -> text.append(line).append('\n'));
+        recorder.lines().forEach(line -> text.append(line).append('\n'));
         text.append("# On disk in the end:\n");
         for (Machine machine : cluster.machines()) {
-            RecordLookup held = machine.durably(key);
-            text.append(Scribe.row("", machine.id().value(), shorthand.of(held.siblings())))
+            RecordLookup lookup = machine.durableRecord(key);
+            text.append(
+                            TranscriptRecorder.formatLine(
+                                    "", machine.id().value(), formatter.of(lookup.siblings())))
                     .append('\n');
         }
         return text.toString();

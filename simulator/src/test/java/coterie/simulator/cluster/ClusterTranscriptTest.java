@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 class ClusterTranscriptTest {
 
     @Test
-    void aQuietWrite() throws IOException {
+    void writeIsAcknowledgedOnceTwoReplicasHaveSynced() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(3);
-        cluster.record();
+        cluster.startRecording();
 
         cluster.write("n1", "a", 3, 2);
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -28,19 +28,19 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aReadThatWritesBack() throws IOException {
+    void majorityReadRepairsStaleReplicaBeforeResponding() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(3, false);
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
-        cluster.cutOff("n2");
+        cluster.settle();
+        cluster.isolate("n2");
         cluster.write("n2", "b", 3, 1);
-        cluster.rest();
-        cluster.mend();
-        cluster.rest();
-        cluster.record();
+        cluster.settle();
+        cluster.healNetwork();
+        cluster.settle();
+        cluster.startRecording();
 
         cluster.read("n2", 3, 2);
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -52,12 +52,12 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aForwardedWrite() throws IOException {
+    void nonReplicaForwardsWriteToReplica() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(4);
-        cluster.record();
+        cluster.startRecording();
 
         cluster.write("n4", "a", 3, 2);
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -70,20 +70,20 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aHedgedReadThatRepairs() throws IOException {
+    void hedgedReadBypassesSlowReplicaAndRepairsIt() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(4, false);
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
-        cluster.cutOff("n1");
+        cluster.settle();
+        cluster.isolate("n1");
         cluster.write("n2", "b", 3, 2);
-        cluster.rest();
-        cluster.mend();
-        cluster.rest();
-        cluster.record();
+        cluster.settle();
+        cluster.healNetwork();
+        cluster.settle();
+        cluster.startRecording();
 
         cluster.stall("n1", 30);
         cluster.read("n4", 3, 1);
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -95,18 +95,18 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aHintedWrite() throws IOException {
+    void fallbackStoresHintAndDeliversItWhenPrimaryReturns() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(4);
         cluster.crash("n3");
-        cluster.rest();
-        cluster.record();
+        cluster.settle();
+        cluster.startRecording();
 
         cluster.sloppyWrite("n1", "a", 3, 3);
-        cluster.pass(100);
+        cluster.advanceMillis(100);
         cluster.sloppyRead("n2", 3, 3);
-        cluster.pass(100);
+        cluster.advanceMillis(100);
         cluster.start("n3");
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -118,20 +118,20 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aWriteThatNoReplicaCanTake() throws IOException {
+    void fallbackCoordinatesWriteWhenAllPrimariesAreDown() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(4);
         for (String node : List.of("n1", "n2", "n3")) {
             cluster.crash(node);
         }
-        cluster.rest();
-        cluster.record();
+        cluster.settle();
+        cluster.startRecording();
 
         cluster.sloppyWrite("n4", "a", 3, 1);
-        cluster.pass(100);
+        cluster.advanceMillis(100);
         cluster.start("n1");
         cluster.start("n2");
         cluster.start("n3");
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -143,18 +143,18 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aWriteWithOneReplicaDown() throws IOException {
+    void writeWithOneReplicaDownMeetsW2ButNotW3() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(3);
         cluster.crash("n3");
-        cluster.rest();
-        cluster.record();
+        cluster.settle();
+        cluster.startRecording();
 
         cluster.write("n1", "a", 3, 2);
-        cluster.pass(100);
+        cluster.advanceMillis(100);
         cluster.write("n1", "b", 3, 3);
-        cluster.pass(100);
+        cluster.advanceMillis(100);
         cluster.start("n3");
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -166,19 +166,19 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void anExchangeWithOneDifferingKey() throws IOException {
+    void repairSessionFindsAndRepairsOneDifferingKey() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(2, false);
         cluster.write("n1", "a", 2, 2);
-        cluster.rest();
-        cluster.cutOff("n2");
+        cluster.settle();
+        cluster.isolate("n2");
         cluster.write("n1", "b", 2, 1);
-        cluster.rest();
-        cluster.mend();
-        cluster.rest();
-        cluster.recordKey();
+        cluster.settle();
+        cluster.healNetwork();
+        cluster.settle();
+        cluster.startRecordingKeyPartition();
 
-        cluster.compare("n1");
-        cluster.rest();
+        cluster.startRepairRound("n1");
+        cluster.settle();
 
         check(
                 cluster,
@@ -192,21 +192,21 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aCollectionInTwoSteps() throws IOException {
+    void tombstoneIsPurgedInTwoPhases() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(3, false);
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
+        cluster.settle();
         cluster.delete("n1", 3, 3);
-        cluster.rest();
+        cluster.settle();
         for (String node : List.of("n1", "n2", "n3")) {
-            cluster.compare(node);
-            cluster.rest();
+            cluster.startRepairRound(node);
+            cluster.settle();
         }
         // By then each has heard from the others that nobody keeps an older hint.
-        cluster.pass(50_000);
-        cluster.record();
+        cluster.advanceMillis(50_000);
+        cluster.startRecording();
 
-        cluster.pass(120_000);
+        cluster.advanceMillis(120_000);
 
         check(
                 cluster,
@@ -220,20 +220,20 @@ class ClusterTranscriptTest {
     }
 
     @Test
-    void aWipedReplica() throws IOException {
+    void wipedReplicaCountsForStrictReadsOnlyAfterRepair() throws IOException {
         ClusterTranscript cluster = new ClusterTranscript(2, false);
         cluster.write("n1", "a", 2, 2);
-        cluster.rest();
+        cluster.settle();
         cluster.wipe("n2");
-        cluster.rest();
-        cluster.recordKey();
+        cluster.settle();
+        cluster.startRecordingKeyPartition();
 
         cluster.start("n2");
-        cluster.pass(16);
+        cluster.advanceMillis(16);
         cluster.read("n1", 2, 2);
-        cluster.rest();
+        cluster.settle();
         cluster.read("n1", 2, 2);
-        cluster.rest();
+        cluster.settle();
 
         check(
                 cluster,
@@ -250,6 +250,6 @@ class ClusterTranscriptTest {
             throws IOException {
         assertThat(cluster.violations()).isEmpty();
         Golden.check(
-                ClusterTranscriptTest.class, "transcripts/" + name + ".txt", cluster.text(title));
+                ClusterTranscriptTest.class, "transcripts/" + name + ".txt", cluster.render(title));
     }
 }

@@ -23,75 +23,81 @@ class CoverageTest {
      * late: {@code RepairTest}; or values that expire: {@code ExpirySimulationTest}; or maps:
      * {@code MapSimulationTest}.
      */
-    private static final Set<Event> SEEN_ELSEWHERE =
+    private static final Set<Event> COVERED_BY_OTHER_TESTS =
             EnumSet.of(
-                    Event.FORWARD_FORGOTTEN,
-                    Event.RUMOURS_HELD_BACK,
+                    Event.FORWARD_REPLY_EVICTED,
+                    Event.RUMOURS_DEFERRED,
                     Event.RELAY_REFUSED,
-                    Event.DROP_REFUSED,
+                    Event.PURGE_REJECTED,
                     Event.RECORD_EXPIRED,
                     Event.REGISTER_EXPIRED,
-                    Event.TOTALS_FOLDED);
+                    Event.COUNTER_TOTALS_FOLDED);
 
     /** Runs that change the ring see to it. */
-    private static final Set<Event> OF_CHANGES =
+    private static final Set<Event> RING_CHANGE_EVENTS =
             EnumSet.of(
                     Event.HINT_REROUTED,
-                    Event.REPLICA_MADE,
+                    Event.REPLICA_TRANSFER_COMPLETED,
                     Event.FETCH_TRIED_NEXT,
                     Event.RECORD_HANDED_OVER,
                     Event.RECORD_DROPPED,
-                    Event.OTHER_EPOCH_REFUSED,
+                    Event.STALE_EPOCH_REJECTED,
                     Event.LEASE_MISSING,
                     Event.REPLANNED);
 
     /** {@link StrongKeysSimulationTest} sees to it. */
-    static final Set<Event> OF_STRONG_KEYS =
-            EnumSet.range(Event.STRONG_ROUND, Event.SNAPSHOT_HELD_KEYS);
+    static final Set<Event> STRONG_KEY_EVENTS =
+            EnumSet.range(Event.STRONG_ROUND, Event.SNAPSHOT_LOCKED_KEYS);
 
     /** Cannot come of a correct history: the faults see it. */
-    private static final Set<Event> SEEN_WITH_FAULTS = EnumSet.of(Event.REPLICAS_DIVERGED);
+    private static final Set<Event> PLANTED_FAULT_EVENTS = EnumSet.of(Event.REPLICAS_DIVERGED);
 
     @Test
-    void everyMarkIsHitOverTheFixedSeeds() {
-        Set<Event> unseen = EnumSet.allOf(Event.class);
-        unseen.removeAll(SEEN_ELSEWHERE);
-        unseen.removeAll(OF_CHANGES);
-        unseen.removeAll(OF_STRONG_KEYS);
-        unseen.removeAll(SEEN_WITH_FAULTS);
-        Set<CoverageEvent> spared = EnumSet.allOf(CoverageEvent.class);
-        for (long seed = 1; seed <= SEEDS && !(unseen.isEmpty() && spared.isEmpty()); seed++) {
+    void fixedSeedsProduceEveryEvent() {
+        Set<Event> missingEvents = EnumSet.allOf(Event.class);
+        missingEvents.removeAll(COVERED_BY_OTHER_TESTS);
+        missingEvents.removeAll(RING_CHANGE_EVENTS);
+        missingEvents.removeAll(STRONG_KEY_EVENTS);
+        missingEvents.removeAll(PLANTED_FAULT_EVENTS);
+        Set<CoverageEvent> missingFailures = EnumSet.allOf(CoverageEvent.class);
+        for (long seed = 1;
+                seed <= SEEDS && !(missingEvents.isEmpty() && missingFailures.isEmpty());
+                seed++) {
             Simulation.Result result = Simulation.run(Scenario.of(seed, 0, 0, PlantedFault.NONE));
-            unseen.removeAll(result.marks().keySet());
-            spared.removeAll(result.mishaps());
+            missingEvents.removeAll(result.eventCounts().keySet());
+            missingFailures.removeAll(result.coverageEvents());
         }
 
-        assertThat(unseen).isEmpty();
-        assertThat(spared).as("what the simulator never did to a cluster").isEmpty();
+        assertThat(missingEvents).isEmpty();
+        assertThat(missingFailures).as("what the simulator never did to a cluster").isEmpty();
     }
 
     @Test
-    void everyMarkOfAChangeIsHitOverTheFixedSeeds() {
-        Set<Event> unseen = EnumSet.copyOf(OF_CHANGES);
-        Set<CoverageEvent> spared =
-                EnumSet.of(CoverageEvent.DISK_LOST, CoverageEvent.RECORD_ROTTED);
-        for (long seed = 1; seed <= SEEDS && !(unseen.isEmpty() && spared.isEmpty()); seed++) {
+    void fixedSeedsProduceEveryRingChangeEvent() {
+        Set<Event> missingEvents = EnumSet.copyOf(RING_CHANGE_EVENTS);
+        Set<CoverageEvent> missingFailures =
+                EnumSet.of(CoverageEvent.DISK_LOST, CoverageEvent.RECORD_CORRUPTED);
+        for (long seed = 1;
+                seed <= SEEDS && !(missingEvents.isEmpty() && missingFailures.isEmpty());
+                seed++) {
             Simulation.Result result =
-                    Simulation.run(Scenario.ofChanges(seed, 4, PlantedFault.NONE));
-            unseen.removeAll(result.marks().keySet());
-            spared.removeAll(result.mishaps());
+                    Simulation.run(Scenario.withRingChanges(seed, 4, PlantedFault.NONE));
+            missingEvents.removeAll(result.eventCounts().keySet());
+            missingFailures.removeAll(result.coverageEvents());
         }
 
-        assertThat(unseen).isEmpty();
-        assertThat(spared).as("what the simulator never did to a changing cluster").isEmpty();
+        assertThat(missingEvents).isEmpty();
+        assertThat(missingFailures)
+                .as("what the simulator never did to a changing cluster")
+                .isEmpty();
     }
 
     @Test
-    void aHistoryThatCannotBeIsNoticed() {
+    void nodesDetectContradictoryReplicas() {
         Simulation.Result result =
                 Simulation.run(Scenario.of(1, 0, 0, PlantedFault.MERGES_BY_WALL_CLOCK));
 
-        assertThat(result.marks().keySet()).containsAll(SEEN_WITH_FAULTS);
-        assertThat(result.broke(Rule.NO_NODE_BREAKS)).isTrue();
+        assertThat(result.eventCounts().keySet()).containsAll(PLANTED_FAULT_EVENTS);
+        assertThat(result.violated(Rule.NO_NODE_BREAKS)).isTrue();
     }
 }

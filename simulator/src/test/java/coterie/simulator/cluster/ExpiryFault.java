@@ -6,39 +6,39 @@ package coterie.simulator.cluster;
 enum ExpiryFault {
     NONE,
     /** A time to live counts from the node's wall clock. */
-    OWN_CLOCK_STAMPS,
+    TTL_FROM_LOCAL_CLOCK,
     /** A replica frees values by its wall clock. */
-    OWN_CLOCK_FREES,
+    FREES_BY_LOCAL_CLOCK,
     /**
      * The leader grants a time without a majority of clocks: that of the member it has just heard.
      */
-    MEDIAN_OF_HEARD,
+    TIME_WITHOUT_MAJORITY,
     /** A clock that has just jumped is reported. */
-    TRUSTS_JUMPED,
+    REPORTS_JUMPED_CLOCK,
     /** A replica counts the time to live from when it receives the value. */
     TTL_ON_ARRIVAL,
     /** An expired record is removed together with its context. */
     REMOVES_RECORD,
     /** A value is freed at the moment of its expiry. */
-    NO_MARGIN,
+    NO_CLOCK_ERROR_MARGIN,
     /** A merge requires equal siblings under equal contexts, including those that expire. */
-    STRICT_MERGE,
+    MERGE_REQUIRES_EQUAL_SIBLINGS,
     /** Expired values are hidden before the last write is chosen. */
-    HIDES_FIRST,
+    HIDES_BEFORE_PICKING_WINNER,
     /** A write keeps the expired siblings that its context does not cover. */
-    KEEPS_EXPIRED,
+    WRITE_KEEPS_EXPIRED_SIBLINGS,
     /** Only the coordinator of a write has a row in its expiry index. */
-    INDEX_WRITES_ONLY,
+    INDEXES_ONLY_AT_COORDINATOR,
     /** An expired strong key is read as absent, without a delete being chosen. */
-    STRONG_HIDES,
+    STRONG_EXPIRY_WITHOUT_DELETE,
     /** Strong keys expire by the reader's wall clock. */
-    STRONG_OWN_CLOCK,
+    STRONG_EXPIRY_BY_LOCAL_CLOCK,
     /** A strong key expires while a transaction holds it. */
-    EXPIRES_HELD,
+    EXPIRES_DESPITE_INTENT,
     /** An expiry time is stored in 32 bits of seconds. */
-    TIME_OF_32_BITS,
+    TRUNCATES_EXPIRY_TO_32_BITS,
     /** A due row frees its key's values without checking their times again. */
-    FREES_RENEWED,
+    FREES_RENEWED_VALUE,
     /** A merge does not let the tombstone of an expired value win. */
-    REPAIRS_TWICE
+    MERGE_KEEPS_EXPIRED_VALUE
 }

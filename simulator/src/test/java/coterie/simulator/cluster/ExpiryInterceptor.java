@@ -15,12 +15,12 @@ import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.DropRecord;
 import coterie.storage.ExpectedVersion;
+import coterie.storage.ExpireValues;
 import coterie.storage.ExpiryScan;
-import coterie.storage.FreeExpired;
 import coterie.storage.Merge;
 import coterie.storage.Page;
 import coterie.storage.RecordLookup;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.StorageEngine;
 import coterie.storage.StoredRecord;
 import coterie.storage.TableScan;
@@ -41,129 +41,139 @@ import org.jspecify.annotations.Nullable;
 
 /** Plants an {@link ExpiryFault}, and lets a test lose messages and delay scans. */
 final class ExpiryInterceptor implements Interceptor {
-    static final String PREFIX = "expiring";
+    static final String BUCKET_PREFIX = "expiring";
 
     /** Messages for which this is true are lost. */
-    BiPredicate<NodeId, Message> loses = (_, _) -> false;
+    BiPredicate<NodeId, Message> dropFilter = (_, _) -> false;
 
     long scanDelayMillis;
     int expiryScans;
 
     private final SimulatedCluster cluster;
     private final ExpiryFault fault;
-    private final Set<String> coordinated = new TreeSet<>();
+    private final Set<String> coordinatedWrites = new TreeSet<>();
 
     ExpiryInterceptor(SimulatedCluster cluster, ExpiryFault fault) {
         this.cluster = cluster;
         this.fault = fault;
-        cluster.intercept(this);
+        cluster.setInterceptor(this);
     }
 
     @Override
-    public boolean owns(Key key) {
-        return key.bucket().startsWith(PREFIX);
+    public boolean isCheckedByTest(Key key) {
+        return key.bucket().startsWith(BUCKET_PREFIX);
     }
 
-    private long wall(NodeId node) {
+    private long wallMillis(NodeId node) {
         return cluster.machine(node).wallMillis();
     }
 
     private long now() {
-        return cluster.schedule().time().wallMillis();
+        return cluster.scheduler().time().wallMillis();
     }
 
     @Override
-    public @Nullable Message outgoing(NodeId from, NodeId to, Message message) {
-        if (loses.test(to, message)) {
+    public @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
+        if (dropFilter.test(to, message)) {
             return null;
         }
         return switch (message) {
-            case RingReport report when fault == ExpiryFault.TRUSTS_JUMPED ->
-                    new RingReport(report.number(), report.transfers(), wall(from), wall(from));
-            case LeaseGrant grant when fault == ExpiryFault.MEDIAN_OF_HEARD ->
+            case RingReport report when fault == ExpiryFault.REPORTS_JUMPED_CLOCK ->
+                    new RingReport(
+                            report.reportNumber(),
+                            report.transfers(),
+                            wallMillis(from),
+                            wallMillis(from));
+            case LeaseGrant grant when fault == ExpiryFault.TIME_WITHOUT_MAJORITY ->
                     new LeaseGrant(
-                            grant.number(),
-                            grant.given(),
-                            grant.allHaveCome(),
-                            grant.next(),
+                            grant.reportNumber(),
+                            grant.isGranted(),
+                            grant.epochReachedByAll(),
+                            grant.nextSlot(),
                             grant.transfers(),
-                            wall(to),
-                            wall(to));
-            case PeerReply.ReadReply reply when fault == ExpiryFault.HIDES_FIRST ->
+                            wallMillis(to),
+                            wallMillis(to));
+            case PeerReply.ReadReply reply when fault == ExpiryFault.HIDES_BEFORE_PICKING_WINNER ->
                     new PeerReply.ReadReply(
                             reply.id(),
                             reply.epoch(),
-                            new SharedRecord(
+                            new ReplicatedRecord(
                                     reply.record().siblings().withoutExpired(now()),
-                                    reply.record().copies()),
+                                    reply.record().replicaCount()),
                             reply.verified());
             case RegisterReply.AcceptorResponse(
                             long id,
                             Epoch epoch,
-                            AcceptorReply.Known known,
+                            AcceptorReply.CurrentState current,
                             long age)
-                    when hides(known.state(), to) -> {
-                RegisterState was = known.state();
+                    when shouldHide(current.state(), to) -> {
+                RegisterState original = current.state();
                 RegisterState hidden =
                         new RegisterState(
-                                was.version(),
+                                original.version(),
                                 null,
-                                was.fence(),
-                                was.memory(),
-                                was.receipts(),
-                                was.intent());
+                                original.fencingToken(),
+                                original.recentWrites(),
+                                original.receipts(),
+                                original.intent());
                 yield new RegisterReply.AcceptorResponse(
                         id,
                         epoch,
-                        new AcceptorReply.Known(
-                                known.ballot(), known.voted(), known.whole(), hidden),
+                        new AcceptorReply.CurrentState(
+                                current.ballot(), current.voted(), current.isComplete(), hidden),
                         age);
             }
             default -> message;
         };
     }
 
-    private boolean hides(RegisterState state, NodeId reader) {
+    private boolean shouldHide(RegisterState state, NodeId reader) {
         return switch (fault) {
-            case STRONG_HIDES -> state.expiresAtMillis() <= now() && state.intent() == null;
-            case STRONG_OWN_CLOCK -> state.expiresAtMillis() <= wall(reader);
-            case EXPIRES_HELD -> state.expiresAtMillis() <= now() && state.intent() != null;
+            case STRONG_EXPIRY_WITHOUT_DELETE ->
+                    state.expiresAtMillis() <= now() && state.intent() == null;
+            case STRONG_EXPIRY_BY_LOCAL_CLOCK -> state.expiresAtMillis() <= wallMillis(reader);
+            case EXPIRES_DESPITE_INTENT ->
+                    state.expiresAtMillis() <= now() && state.intent() != null;
             default -> false;
         };
     }
 
     @Override
-    public CommitStep step(NodeId node, CommitStep step) {
+    public CommitStep alterStep(NodeId node, CommitStep step) {
         Key key = step.slot().key();
         if (step.update() instanceof CoordinatedWrite) {
-            coordinated.add(node + " " + key);
+            coordinatedWrites.add(node + " " + key);
         }
         return fault == ExpiryFault.NONE
                 ? step
-                : new CommitStep(step.slot(), instead(node, key, step.update()), step.listener());
+                : new CommitStep(
+                        step.slot(), alterUpdate(node, key, step.update()), step.listener());
     }
 
-    private Update instead(NodeId node, Key key, Update update) {
-        RecordLookup held = cluster.machine(node).durably(key);
-        Update nothing = new Merge(new SharedRecord(Siblings.NONE, 1), false);
+    private Update alterUpdate(NodeId node, Key key, Update update) {
+        RecordLookup lookup = cluster.machine(node).durableRecord(key);
+        Update noOp = new Merge(new ReplicatedRecord(Siblings.NONE, 1), false);
         return switch (update) {
-            case FreeExpired free ->
+            case ExpireValues free ->
                     switch (fault) {
                         case REMOVES_RECORD ->
-                                held instanceof RecordLookup.Found(StoredRecord record)
+                                lookup instanceof RecordLookup.Found(StoredRecord record)
                                         ? new DropRecord(ExpectedVersion.of(key, record))
                                         : update;
-                        case INDEX_WRITES_ONLY ->
-                                coordinated.contains(node + " " + key) ? update : nothing;
-                        case FREES_RENEWED ->
-                                new FreeExpired(free.rowMillis(), Value.MAX_EXPIRY_MILLIS);
+                        case INDEXES_ONLY_AT_COORDINATOR ->
+                                coordinatedWrites.contains(node + " " + key) ? update : noOp;
+                        case FREES_RENEWED_VALUE ->
+                                new ExpireValues(
+                                        free.indexedExpiryMillis(), Value.MAX_EXPIRY_MILLIS);
                         default ->
-                                new FreeExpired(free.rowMillis(), until(node, free.untilMillis()));
+                                new ExpireValues(
+                                        free.indexedExpiryMillis(),
+                                        expiryCutoff(node, free.untilMillis()));
                     };
-            case CoordinatedWrite write when fault == ExpiryFault.KEEPS_EXPIRED ->
+            case CoordinatedWrite write when fault == ExpiryFault.WRITE_KEEPS_EXPIRED_SIBLINGS ->
                     rewritten(write, write.value(), Value.NO_TIME);
             case CoordinatedWrite write
-                    when fault == ExpiryFault.TIME_OF_32_BITS
+                    when fault == ExpiryFault.TRUNCATES_EXPIRY_TO_32_BITS
                             && write.value() instanceof Content content ->
                     rewritten(
                             write,
@@ -173,49 +183,51 @@ final class ExpiryInterceptor implements Interceptor {
                             write.clusterMillis());
             case Merge merge when fault == ExpiryFault.TTL_ON_ARRIVAL ->
                     new Merge(
-                            new SharedRecord(
-                                    restamped(merge.record().siblings()), merge.record().copies()),
-                            merge.complete());
+                            new ReplicatedRecord(
+                                    withTtlFromArrival(merge.record().siblings()),
+                                    merge.record().replicaCount()),
+                            merge.coversAllPrimaries());
             case Merge merge
-                    when held.siblings().context().equals(merge.record().siblings().context())
-                            && (fault == ExpiryFault.STRICT_MERGE
-                                    || fault == ExpiryFault.REPAIRS_TWICE) ->
-                    nothing;
+                    when lookup.siblings().context().equals(merge.record().siblings().context())
+                            && (fault == ExpiryFault.MERGE_REQUIRES_EQUAL_SIBLINGS
+                                    || fault == ExpiryFault.MERGE_KEEPS_EXPIRED_VALUE) ->
+                    noOp;
             default -> update;
         };
     }
 
     private static Update rewritten(CoordinatedWrite write, Value value, long clusterMillis) {
         return new CoordinatedWrite(
-                write.seen(),
+                write.context(),
                 value,
                 write.writtenAtMillis(),
-                write.copies(),
+                write.replicaCount(),
                 write.limits(),
                 write.lastWriteWins(),
-                write.forgotten(),
+                write.prunedContext(),
                 clusterMillis);
     }
 
-    private Siblings restamped(Siblings siblings) {
-        UnaryOperator<Sibling> later =
-                one ->
-                        one.value() instanceof Content content && content.hasExpiry()
+    private Siblings withTtlFromArrival(Siblings siblings) {
+        UnaryOperator<Sibling> delayExpiry =
+                sibling ->
+                        sibling.value() instanceof Content content && content.hasExpiry()
                                 ? new Sibling(
-                                        one.dot(),
-                                        one.writtenAtMillis(),
+                                        sibling.dot(),
+                                        sibling.writtenAtMillis(),
                                         content.expiringAt(
                                                 content.expiresAtMillis()
                                                         + now()
-                                                        - one.writtenAtMillis()))
-                                : one;
-        return Siblings.of(siblings.context(), siblings.values().stream().map(later).toList());
+                                                        - sibling.writtenAtMillis()))
+                                : sibling;
+        return Siblings.of(
+                siblings.context(), siblings.values().stream().map(delayExpiry).toList());
     }
 
-    private long until(NodeId node, long untilMillis) {
+    private long expiryCutoff(NodeId node, long untilMillis) {
         return switch (fault) {
-            case OWN_CLOCK_FREES -> wall(node) - ExpiryLoop.MARGIN_MILLIS;
-            case NO_MARGIN -> untilMillis + ExpiryLoop.MARGIN_MILLIS;
+            case FREES_BY_LOCAL_CLOCK -> wallMillis(node) - ExpiryLoop.DELETION_DELAY_MILLIS;
+            case NO_CLOCK_ERROR_MARGIN -> untilMillis + ExpiryLoop.DELETION_DELAY_MILLIS;
             default -> untilMillis;
         };
     }
@@ -224,7 +236,7 @@ final class ExpiryInterceptor implements Interceptor {
     @Override
     public <P> void scan(
             NodeId node, StorageEngine engine, TableScan<P> scan, Consumer<@Nullable P> listener) {
-        if (!(scan instanceof ExpiryScan due)) {
+        if (!(scan instanceof ExpiryScan expiryScan)) {
             engine.scan(scan, listener);
             return;
         }
@@ -233,24 +245,24 @@ final class ExpiryInterceptor implements Interceptor {
         engine.scan(
                 (TableScan<P>)
                         new ExpiryScan(
-                                due.ofCells(),
-                                until(node, due.untilMillis()),
-                                due.after(),
-                                due.maxRows()),
+                                expiryScan.forRegisters(),
+                                expiryCutoff(node, expiryScan.untilMillis()),
+                                expiryScan.after(),
+                                expiryScan.maxRows()),
                 page -> {
                     boolean isEmpty = page == null || ((Page<?, ?>) page).entries().isEmpty();
-                    cluster.schedule()
+                    cluster.scheduler()
                             .after(
                                     isEmpty ? 0 : scanDelayMillis * Scenario.MILLIS,
                                     "a slow scan",
-                                    () -> process.run(() -> listener.accept(page)));
+                                    () -> process.runIfAlive(() -> listener.accept(page)));
                 });
     }
 
     /** The rows of a table on all disks of a machine. */
-    static int rows(Machine machine, ShardTable table) {
-        return IntStream.range(0, machine.shards())
-                .map(shard -> machine.disks().disk(shard).found(table).size())
+    static int rowCount(Machine machine, ShardTable table) {
+        return IntStream.range(0, machine.shardCount())
+                .map(shard -> machine.disks().disk(shard).recoverableRows(table).size())
                 .sum();
     }
 }

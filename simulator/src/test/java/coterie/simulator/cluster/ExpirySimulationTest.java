@@ -21,59 +21,62 @@ class ExpirySimulationTest {
 
     /** Without the usual clients, whose tombstones would keep directories from being restored. */
     static Scenario scenario(long seed) {
-        Scenario all = Scenario.ofChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE);
+        Scenario base = Scenario.withRingChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE);
         return new Scenario(
                 seed,
-                all.ring(),
-                all.shards(),
-                all.keys(),
+                base.ring(),
+                base.shards(),
+                base.keys(),
                 0,
                 0,
-                all.thinkNanos(),
-                all.requestsInFlight(),
-                all.siblings(),
-                all.weather(),
-                all.troubles(),
-                all.pace(),
-                all.upkeep(),
-                all.turnover(),
-                all.fault());
+                base.thinkTimeNanos(),
+                base.maxRequestsInFlight(),
+                base.maxSiblings(),
+                base.networkFaults(),
+                base.nodeFailures(),
+                base.latency(),
+                base.repairConfig(),
+                base.churn(),
+                base.fault());
     }
 
     private static void run(Seeds seeds) {
         List<String> violations = new ArrayList<>();
-        Set<Event> seen = EnumSet.noneOf(Event.class);
-        Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
-        int checked = 0;
+        Set<Event> observedEvents = EnumSet.noneOf(Event.class);
+        Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
+        int checkCount = 0;
         for (long seed : seeds) {
-            List<ExpiryPlot> plots = new ArrayList<>();
+            List<ExpiryWorkload> workloads = new ArrayList<>();
             List<SimulatedCluster> clusters = new ArrayList<>();
             Simulation.runUntilHealing(
                     scenario(seed),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());
-                        plots.add(new ExpiryPlot(script.cluster()));
-                        plots.getFirst().start();
+                        workloads.add(new ExpiryWorkload(script.cluster()));
+                        workloads.getFirst().start();
                         script.after(70_000, () -> {});
                     });
-            plots.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
-            checked += plots.getFirst().checked();
-            seen.addAll(clusters.getFirst().marks().keySet());
-            mishaps.addAll(clusters.getFirst().mishaps());
+            workloads
+                    .getFirst()
+                    .finish()
+                    .forEach(violation -> violations.add("seed " + seed + ": " + violation));
+            checkCount += workloads.getFirst().checkCount();
+            observedEvents.addAll(clusters.getFirst().eventCounts().keySet());
+            coverageEvents.addAll(clusters.getFirst().coverageEvents());
         }
         assertThat(violations).isEmpty();
-        assertThat((long) checked).isGreaterThan(50 * seeds.count());
-        assertThat(EnumSet.complementOf(EnumSet.copyOf(seen)))
+        assertThat((long) checkCount).isGreaterThan(50 * seeds.count());
+        assertThat(EnumSet.complementOf(EnumSet.copyOf(observedEvents)))
                 .as("what never happened")
                 .doesNotContain(
                         Event.RECORD_EXPIRED,
                         Event.REGISTER_EXPIRED,
                         Event.TRANSACTION_COMMITTED,
-                        Event.TOMBSTONE_COLLECTED,
-                        Event.STRONG_TOMBSTONE_COLLECTED,
-                        Event.REPLICA_MADE);
-        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
+                        Event.TOMBSTONE_PURGED,
+                        Event.STRONG_TOMBSTONE_PURGED,
+                        Event.REPLICA_TRANSFER_COMPLETED);
+        assertThat(coverageEvents).contains(CoverageEvent.DISK_ROLLED_BACK);
     }
 
     @Test
@@ -85,7 +88,7 @@ class ExpirySimulationTest {
     @Test
     @Tag("long")
     @Tag("strong-keys")
-    void theSameHoldsForManySeeds() {
-        run(Seeds.ofLongRun(LONG_SEEDS));
+    void valuesExpireCorrectlyForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
 }

@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import static coterie.simulator.cluster.ExpiringCluster.KEY;
-import static coterie.simulator.cluster.ExpiringCluster.TIMEOUT_NANOS;
+import static coterie.simulator.cluster.FourNodeCluster.KEY;
+import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -30,7 +30,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.KeyRange;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.table.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Actor;
@@ -57,349 +57,381 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ExpiryTest {
     private static final long YEAR_MILLIS = 365 * 86_400_000L;
     private static final long TTL_MILLIS = 8_000;
-    private static final int OUTSIDER = 3;
+    private static final int NON_REPLICA = 3;
 
     /** After this long, a value with {@link #TTL_MILLIS} has been freed. */
-    private static final long FREED_MILLIS = TTL_MILLIS + ExpiryLoop.MARGIN_MILLIS + 2_500;
+    private static final long TIME_UNTIL_FREED_MILLIS =
+            TTL_MILLIS + ExpiryLoop.DELETION_DELAY_MILLIS + 2_500;
 
     enum Case {
         A_CLOCK_IS_A_YEAR_AHEAD(
-                nodes -> oneWrongClock(nodes, 0, YEAR_MILLIS),
-                ExpiryFault.OWN_CLOCK_FREES,
-                ExpiryFault.MEDIAN_OF_HEARD),
+                cluster -> oneWrongClock(cluster, 0, YEAR_MILLIS),
+                ExpiryFault.FREES_BY_LOCAL_CLOCK,
+                ExpiryFault.TIME_WITHOUT_MAJORITY),
         A_CLOCK_IS_A_YEAR_BEHIND(
-                nodes -> oneWrongClock(nodes, 0, -YEAR_MILLIS), ExpiryFault.OWN_CLOCK_STAMPS),
+                cluster -> oneWrongClock(cluster, 0, -YEAR_MILLIS),
+                ExpiryFault.TTL_FROM_LOCAL_CLOCK),
         A_READERS_CLOCK_IS_A_YEAR_AHEAD(
-                nodes -> oneWrongClock(nodes, OUTSIDER, YEAR_MILLIS), ExpiryFault.STRONG_OWN_CLOCK),
+                cluster -> oneWrongClock(cluster, NON_REPLICA, YEAR_MILLIS),
+                ExpiryFault.STRONG_EXPIRY_BY_LOCAL_CLOCK),
         ALL_CLOCKS_JUMP_AHEAD(
-                nodes -> allClocksJump(nodes, YEAR_MILLIS), ExpiryFault.TRUSTS_JUMPED),
-        ALL_CLOCKS_JUMP_BACK(ExpiryTest::allClocksJumpBackAndReturn, ExpiryFault.TRUSTS_JUMPED),
+                cluster -> allClocksJump(cluster, YEAR_MILLIS), ExpiryFault.REPORTS_JUMPED_CLOCK),
+        ALL_CLOCKS_JUMP_BACK(
+                ExpiryTest::allClocksJumpBackAndReturn, ExpiryFault.REPORTS_JUMPED_CLOCK),
         VALUES_EXPIRE_ON_TIME(
-                nodes -> expireOnTime(nodes, 0, () -> {}),
-                ExpiryFault.NO_MARGIN,
-                ExpiryFault.INDEX_WRITES_ONLY,
+                cluster -> assertValuesExpireOnTime(cluster, 0, () -> {}),
+                ExpiryFault.NO_CLOCK_ERROR_MARGIN,
+                ExpiryFault.INDEXES_ONLY_AT_COORDINATOR,
                 ExpiryFault.TTL_ON_ARRIVAL),
-        AN_EXPIRY_AFTER_2038(ExpiryTest::after2038, ExpiryFault.TIME_OF_32_BITS),
-        ANOTHER_REPLICA_HAS_AN_OLDER_VALUE(ExpiryTest::olderValue, ExpiryFault.REMOVES_RECORD),
-        BLIND_WRITES_DO_NOT_FILL_A_KEY(ExpiryTest::blindWrites, ExpiryFault.KEEPS_EXPIRED),
-        THE_LOSER_OF_AN_EXPIRED_LAST_WRITE_STAYS_HIDDEN(
-                ExpiryTest::lastWrite, ExpiryFault.HIDES_FIRST),
-        REPLICAS_WITH_EQUAL_CONTEXTS_CONVERGE(ExpiryTest::equalContexts, ExpiryFault.STRICT_MERGE),
-        AN_EXPIRED_KEY_IS_REPAIRED_ONCE(ExpiryTest::repairedOnce, ExpiryFault.REPAIRS_TWICE),
-        A_VALUE_IS_RENEWED_BETWEEN_SCAN_AND_COMMIT(ExpiryTest::renewed, ExpiryFault.FREES_RENEWED),
+        AN_EXPIRY_AFTER_2038(ExpiryTest::after2038, ExpiryFault.TRUNCATES_EXPIRY_TO_32_BITS),
+        ANOTHER_REPLICA_HAS_AN_OLDER_VALUE(
+                ExpiryTest::olderValueDoesNotReappear, ExpiryFault.REMOVES_RECORD),
+        EXPIRED_SIBLINGS_DO_NOT_COUNT_TOWARDS_THE_LIMIT(
+                ExpiryTest::blindWrites, ExpiryFault.WRITE_KEEPS_EXPIRED_SIBLINGS),
+        LAST_WRITE_WINS_LOSER_STAYS_HIDDEN_AFTER_WINNER_EXPIRES(
+                ExpiryTest::expiredWinnerStillHidesLoser, ExpiryFault.HIDES_BEFORE_PICKING_WINNER),
+        REPLICAS_WITH_EQUAL_CONTEXTS_CONVERGE(
+                ExpiryTest::equalContextsConverge, ExpiryFault.MERGE_REQUIRES_EQUAL_SIBLINGS),
+        AN_EXPIRED_KEY_IS_REPAIRED_ONCE(
+                ExpiryTest::expiredKeyIsRepairedOnce, ExpiryFault.MERGE_KEEPS_EXPIRED_VALUE),
+        A_VALUE_IS_RENEWED_BETWEEN_SCAN_AND_COMMIT(
+                ExpiryTest::renewedValueIsNotFreed, ExpiryFault.FREES_RENEWED_VALUE),
         A_STRONG_KEY_STAYS_EXPIRED_FOR_A_NODE_THAT_IS_BEHIND(
-                ExpiryTest::strongStaysExpired, ExpiryFault.STRONG_HIDES),
-        A_HELD_KEY_EXPIRES_AFTER_ITS_INTENT(ExpiryTest::heldKey, ExpiryFault.EXPIRES_HELD),
-        A_CACHED_OUTLINE_EXPIRES(ExpiryTest::cachedOutline),
-        A_RETRY_WITH_A_LATER_EXPIRY_IS_THE_SAME_REQUEST(ExpiryTest::retries),
-        A_NODE_WITHOUT_CLUSTER_TIME_FREES_NOTHING(ExpiryTest::withoutTime),
-        A_RESTORED_DIRECTORY_FREES_ITS_VALUES_AGAIN(ExpiryTest::restored),
+                ExpiryTest::strongStaysExpired, ExpiryFault.STRONG_EXPIRY_WITHOUT_DELETE),
+        A_KEY_EXPIRES_ONLY_AFTER_ITS_INTENT_IS_RESOLVED(
+                ExpiryTest::keyWithIntent, ExpiryFault.EXPIRES_DESPITE_INTENT),
+        A_CACHED_REGISTER_STATE_EXPIRES(ExpiryTest::cachedRegisterState),
+        A_RETRY_WITH_A_LATER_EXPIRY_IS_THE_SAME_REQUEST(ExpiryTest::retriesAreIdempotent),
+        A_NODE_WITHOUT_CLUSTER_TIME_FREES_NOTHING(ExpiryTest::withoutClusterTime),
+        A_RESTORED_DIRECTORY_FREES_ITS_VALUES_AGAIN(ExpiryTest::restoredValuesAreFreedAgain),
         KEYS_WITHOUT_AN_EXPIRY_CAUSE_NO_ROW_AND_NO_SCAN(ExpiryTest::withoutExpiry);
 
         @SuppressWarnings("ImmutableEnumChecker") // the scripts have no state
-        private final Consumer<ExpiringCluster> script;
+        private final Consumer<FourNodeCluster> script;
 
         @SuppressWarnings("ImmutableEnumChecker") // an immutable list
-        private final List<ExpiryFault> finds;
+        private final List<ExpiryFault> detectedFaults;
 
-        Case(Consumer<ExpiringCluster> script, ExpiryFault... finds) {
+        Case(Consumer<FourNodeCluster> script, ExpiryFault... detectedFaults) {
             this.script = script;
-            this.finds = List.of(finds);
+            this.detectedFaults = List.of(detectedFaults);
         }
 
         void run(ExpiryFault fault) {
-            ExpiringCluster nodes = new ExpiringCluster(fault);
-            script.accept(nodes);
-            assertThat(nodes.cluster.findings().violations()).isEmpty();
+            FourNodeCluster cluster = new FourNodeCluster(fault);
+            script.accept(cluster);
+            assertThat(cluster.simulation.violations().toList()).isEmpty();
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void theCasePasses(Case one) {
-        one.run(ExpiryFault.NONE);
+    void casePassesWithoutFault(Case testCase) {
+        testCase.run(ExpiryFault.NONE);
     }
 
     @Tag("ci")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void thePlantedFaultIsFound(ExpiryFault fault) {
+    void plantedFaultIsDetected(ExpiryFault fault) {
         List<Case> cases =
-                Stream.of(Case.values()).filter(one -> one.finds.contains(fault)).toList();
+                Stream.of(Case.values())
+                        .filter(testCase -> testCase.detectedFaults.contains(fault))
+                        .toList();
         assertThat(cases)
                 .isNotEmpty()
-                .allSatisfy(one ->
-                        assertThatThrownBy(() -> one.run(fault))
+                .allSatisfy(testCase ->
+                        assertThatThrownBy(() -> testCase.run(fault))
                                 .isInstanceOf(AssertionError.class));
     }
 
     /** The node restarts, so that it does not know of the jump and reports its clock. */
-    private static void oneWrongClock(ExpiringCluster nodes, int node, long skewMillis) {
-        nodes.machines.get(node).setClockSkewMillis(skewMillis);
-        nodes.restart(node);
-        expireOnTime(nodes, node, () -> {});
+    private static void oneWrongClock(FourNodeCluster cluster, int node, long skewMillis) {
+        cluster.machines.get(node).setClockSkewMillis(skewMillis);
+        cluster.restart(node);
+        assertValuesExpireOnTime(cluster, node, () -> {});
     }
 
-    private static void allClocksJump(ExpiringCluster nodes, long millis) {
-        expireOnTime(nodes, 0, () -> nodes.setClocks(millis));
+    private static void allClocksJump(FourNodeCluster cluster, long millis) {
+        assertValuesExpireOnTime(cluster, 0, () -> cluster.setAllClockSkews(millis));
     }
 
-    private static void allClocksJumpBackAndReturn(ExpiringCluster nodes) {
-        nodes.setClocks(-YEAR_MILLIS);
-        nodes.pass(5_000);
-        expireOnTime(nodes, 0, () -> nodes.setClocks(0));
+    private static void allClocksJumpBackAndReturn(FourNodeCluster cluster) {
+        cluster.setAllClockSkews(-YEAR_MILLIS);
+        cluster.advanceMillis(5_000);
+        assertValuesExpireOnTime(cluster, 0, () -> cluster.setAllClockSkews(0));
     }
 
-    private static void expireOnTime(ExpiringCluster nodes, int writer, Runnable meanwhile) {
-        Content value = nodes.value(writer, "a", TTL_MILLIS);
-        nodes.put(writer, value, null, 3);
-        nodes.putStrong(writer, value);
-        meanwhile.run();
-        nodes.pass(TTL_MILLIS - 2_000);
-        for (int node = 0; node <= OUTSIDER; node++) {
-            assertThat(nodes.get(node)).containsExactly("a");
-            assertThat(nodes.strong(node, StrongRequest.Read.READ))
+    private static void assertValuesExpireOnTime(
+            FourNodeCluster cluster, int writer, Runnable afterWrites) {
+        Content value = cluster.expiringValue(writer, "a", TTL_MILLIS);
+        cluster.put(writer, value, null, 3);
+        cluster.putStrong(writer, value);
+        afterWrites.run();
+        cluster.advanceMillis(TTL_MILLIS - 2_000);
+        for (int node = 0; node <= NON_REPLICA; node++) {
+            assertThat(cluster.get(node)).containsExactly("a");
+            assertThat(cluster.executeStrong(node, StrongRequest.Read.READ))
                     .isInstanceOf(StrongOutcome.Found.class);
         }
-        assertThat(nodes.listed(writer)).isEqualTo(2);
+        assertThat(cluster.listedKeyCount(writer)).isEqualTo(2);
 
-        nodes.pass(5_000);
-        assertThat(nodes.listed(writer)).isZero();
-        for (int node = 0; node <= OUTSIDER; node++) {
-            assertThat(nodes.get(node)).isEmpty();
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.listedKeyCount(writer)).isZero();
+        for (int node = 0; node <= NON_REPLICA; node++) {
+            assertThat(cluster.get(node)).isEmpty();
         }
-        assertThat(nodes.rows(ShardTable.EXPIRIES)).as("rows within the margin").isEqualTo(6);
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES)).as("rows within the margin").isEqualTo(6);
 
-        nodes.pass(ExpiryLoop.MARGIN_MILLIS);
-        assertThat(nodes.rows(ShardTable.EXPIRIES)).isZero();
-        for (int node = 0; node < OUTSIDER; node++) {
-            assertThat(nodes.stored(node).values())
+        cluster.advanceMillis(ExpiryLoop.DELETION_DELAY_MILLIS);
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES)).isZero();
+        for (int node = 0; node < NON_REPLICA; node++) {
+            assertThat(cluster.storedSiblings(node).values())
                     .extracting(Sibling::value)
                     .containsExactly(new Tombstone(value.expiresAtMillis()));
         }
-        assertThat(nodes.strong(writer, StrongRequest.Read.READ))
+        assertThat(cluster.executeStrong(writer, StrongRequest.Read.READ))
                 .isEqualTo(StrongOutcome.Absent.ABSENT);
     }
 
-    private static void after2038(ExpiringCluster nodes) {
-        nodes.put(0, nodes.value(0, "a", 20 * YEAR_MILLIS), null, 3);
-        nodes.pass(2_000);
-        assertThat(nodes.get(OUTSIDER)).containsExactly("a");
+    private static void after2038(FourNodeCluster cluster) {
+        cluster.put(0, cluster.expiringValue(0, "a", 20 * YEAR_MILLIS), null, 3);
+        cluster.advanceMillis(2_000);
+        assertThat(cluster.get(NON_REPLICA)).containsExactly("a");
     }
 
-    private static void olderValue(ExpiringCluster nodes) {
-        CausalContext old = nodes.put(0, NamedValues.named("old", 0), null, 3);
-        nodes.missWrites(2);
-        nodes.put(0, nodes.value(0, "new", TTL_MILLIS), old, 2);
-        nodes.pass(FREED_MILLIS);
-        assertThat(nodes.stored(2).isAbsent()).isFalse();
-        nodes.missWrites();
-        assertThat(nodes.get(OUTSIDER)).isEmpty();
-        assertThat(nodes.stored(2).isAbsent()).isTrue();
+    private static void olderValueDoesNotReappear(FourNodeCluster cluster) {
+        CausalContext oldContext = cluster.put(0, NamedValues.create("old", 0), null, 3);
+        cluster.dropWritesTo(2);
+        cluster.put(0, cluster.expiringValue(0, "new", TTL_MILLIS), oldContext, 2);
+        cluster.advanceMillis(TIME_UNTIL_FREED_MILLIS);
+        assertThat(cluster.storedSiblings(2).isAbsent()).isFalse();
+        cluster.dropWritesTo();
+        assertThat(cluster.get(NON_REPLICA)).isEmpty();
+        assertThat(cluster.storedSiblings(2).isAbsent()).isTrue();
     }
 
-    private static void blindWrites(ExpiringCluster nodes) {
-        nodes.put(0, NamedValues.named("lasting", 0), null, 3);
+    private static void blindWrites(FourNodeCluster cluster) {
+        cluster.put(0, NamedValues.create("lasting", 0), null, 3);
         for (int i = 0; i < 10; i++) {
-            nodes.put(0, nodes.value(0, "v" + i, 300), null, 3);
-            nodes.pass(500);
+            cluster.put(0, cluster.expiringValue(0, "v" + i, 300), null, 3);
+            cluster.advanceMillis(500);
         }
-        assertThat(nodes.get(OUTSIDER)).containsExactly("lasting");
+        assertThat(cluster.get(NON_REPLICA)).containsExactly("lasting");
     }
 
-    private static void lastWrite(ExpiringCluster nodes) {
-        BucketProperties usual = BucketProperties.DEFAULT;
+    private static void expiredWinnerStillHidesLoser(FourNodeCluster cluster) {
+        BucketProperties defaults = BucketProperties.DEFAULT;
         Command set =
                 new Command.SetBucket(
                         KEY.bucket(),
                         new BucketProperties(
                                 3,
-                                usual.r(),
-                                usual.w(),
-                                usual.kind(),
+                                defaults.r(),
+                                defaults.w(),
+                                defaults.kind(),
                                 BucketProperties.Conflict.LAST_WRITE_WINS));
-        nodes.ask(listener -> nodes.node(0).propose(set, TIMEOUT_NANOS, listener::accept));
-        nodes.missWrites(0, 1, 2);
-        nodes.pass(1_000);
-        nodes.put(0, NamedValues.named("loser", 0), null, 1);
-        nodes.put(1, nodes.value(1, "winner", TTL_MILLIS), null, 1);
-        nodes.missWrites();
-        assertThat(nodes.get(OUTSIDER)).containsExactly("winner");
-        nodes.pass(TTL_MILLIS + 1_000);
-        assertThat(nodes.get(OUTSIDER)).isEmpty();
-        nodes.pass(FREED_MILLIS - TTL_MILLIS);
-        assertThat(nodes.get(OUTSIDER)).isEmpty();
-        assertThat(nodes.listed(OUTSIDER)).isZero();
+        cluster.sendAndAwait(
+                listener -> cluster.node(0).propose(set, TIMEOUT_NANOS, listener::accept));
+        cluster.dropWritesTo(0, 1, 2);
+        cluster.advanceMillis(1_000);
+        cluster.put(0, NamedValues.create("loser", 0), null, 1);
+        cluster.put(1, cluster.expiringValue(1, "winner", TTL_MILLIS), null, 1);
+        cluster.dropWritesTo();
+        assertThat(cluster.get(NON_REPLICA)).containsExactly("winner");
+        cluster.advanceMillis(TTL_MILLIS + 1_000);
+        assertThat(cluster.get(NON_REPLICA)).isEmpty();
+        cluster.advanceMillis(TIME_UNTIL_FREED_MILLIS - TTL_MILLIS);
+        assertThat(cluster.get(NON_REPLICA)).isEmpty();
+        assertThat(cluster.listedKeyCount(NON_REPLICA)).isZero();
     }
 
     /** One replica drops an expired sibling, and another learns that write's dot from a client. */
-    private static void equalContexts(ExpiringCluster nodes) {
+    private static void equalContextsConverge(FourNodeCluster cluster) {
         Sibling expired =
-                new Sibling(new Dot(new Actor(7, 1), 1), 0, nodes.value(0, "expired", -1));
-        Sibling live = new Sibling(new Dot(new Actor(8, 1), 1), 0, NamedValues.named("live", 0));
+                new Sibling(
+                        new Dot(new Actor(7, 1), 1), 0, cluster.expiringValue(0, "expired", -1));
+        Sibling live = new Sibling(new Dot(new Actor(8, 1), 1), 0, NamedValues.create("live", 0));
         Siblings both =
                 Siblings.NONE.write(CausalContext.EMPTY, expired).write(CausalContext.EMPTY, live);
-        Siblings dropped = Siblings.of(both.context(), List.of(live));
-        for (int node = 0; node < OUTSIDER; node++) {
+        Siblings withoutExpired = Siblings.of(both.context(), List.of(live));
+        for (int node = 0; node < NON_REPLICA; node++) {
             Message store =
                     new WriteRequest.Replicate(
                             0,
-                            nodes.node(0).topology().epoch(),
+                            cluster.node(0).topology().epoch(),
                             KEY,
-                            new SharedRecord(node == 0 ? dropped : both, 3),
+                            new ReplicatedRecord(node == 0 ? withoutExpired : both, 3),
                             null,
                             1_000);
-            nodes.node(node).peerListener().received(nodes.machines.get(OUTSIDER).id(), store);
+            cluster.node(node)
+                    .peerListener()
+                    .onMessage(cluster.machines.get(NON_REPLICA).id(), store);
         }
-        nodes.pass(100);
-        assertThat(nodes.get(OUTSIDER)).containsExactly("live");
-        nodes.repair();
-        assertThat(List.of(nodes.stored(0), nodes.stored(1), nodes.stored(2)))
-                .containsOnly(dropped);
+        cluster.advanceMillis(100);
+        assertThat(cluster.get(NON_REPLICA)).containsExactly("live");
+        cluster.repair();
+        assertThat(
+                        List.of(
+                                cluster.storedSiblings(0),
+                                cluster.storedSiblings(1),
+                                cluster.storedSiblings(2)))
+                .containsOnly(withoutExpired);
     }
 
     /** A replica without cluster time gets the tombstone by repair. */
-    private static void repairedOnce(ExpiringCluster nodes) {
-        nodes.put(0, nodes.value(0, "a", TTL_MILLIS), null, 3);
-        loseTime(nodes, 2);
-        nodes.pass(FREED_MILLIS);
-        assertThat(nodes.stored(2)).isNotEqualTo(nodes.stored(0));
-        nodes.repair();
-        nodes.repair();
-        assertThat(nodes.count(Event.KEY_REPAIRED)).isEqualTo(1);
-        assertThat(nodes.stored(2)).isEqualTo(nodes.stored(0));
-        assertThat(nodes.rows(ShardTable.EXPIRIES)).isZero();
+    private static void expiredKeyIsRepairedOnce(FourNodeCluster cluster) {
+        cluster.put(0, cluster.expiringValue(0, "a", TTL_MILLIS), null, 3);
+        restartWithoutClusterTime(cluster, 2);
+        cluster.advanceMillis(TIME_UNTIL_FREED_MILLIS);
+        assertThat(cluster.storedSiblings(2)).isNotEqualTo(cluster.storedSiblings(0));
+        cluster.repair();
+        cluster.repair();
+        assertThat(cluster.eventCount(Event.KEY_REPAIRED)).isEqualTo(1);
+        assertThat(cluster.storedSiblings(2)).isEqualTo(cluster.storedSiblings(0));
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES)).isZero();
     }
 
-    private static void loseTime(ExpiringCluster nodes, int node) {
-        NodeId id = nodes.machines.get(node).id();
-        nodes.interceptor.loses = (to, message) -> to.equals(id) && message instanceof LeaseGrant;
-        nodes.restart(node);
+    private static void restartWithoutClusterTime(FourNodeCluster cluster, int node) {
+        NodeId id = cluster.machines.get(node).id();
+        cluster.interceptor.dropFilter =
+                (to, message) -> to.equals(id) && message instanceof LeaseGrant;
+        cluster.restart(node);
     }
 
-    private static void withoutTime(ExpiringCluster nodes) {
-        Content value = nodes.value(0, "a", YEAR_MILLIS / 2);
-        nodes.put(0, value, null, 3);
-        nodes.putStrong(0, value);
-        nodes.machines.get(0).setClockSkewMillis(YEAR_MILLIS);
-        loseTime(nodes, 0);
+    private static void withoutClusterTime(FourNodeCluster cluster) {
+        Content value = cluster.expiringValue(0, "a", YEAR_MILLIS / 2);
+        cluster.put(0, value, null, 3);
+        cluster.putStrong(0, value);
+        cluster.machines.get(0).setClockSkewMillis(YEAR_MILLIS);
+        restartWithoutClusterTime(cluster, 0);
         // It is the key's first primary, so the others have to propose in its place.
-        for (int node = 0; node <= OUTSIDER; node++) {
-            nodes.putStrong(node, value);
-            assertThat(nodes.strong(node, StrongRequest.Read.READ))
+        for (int node = 0; node <= NON_REPLICA; node++) {
+            cluster.putStrong(node, value);
+            assertThat(cluster.executeStrong(node, StrongRequest.Read.READ))
                     .isInstanceOf(StrongOutcome.Found.class);
         }
-        nodes.interceptor.loses = (_, message) -> message instanceof LeaseGrant;
-        nodes.restart(1);
-        nodes.restart(2);
-        assertThat(nodes.strong(0, StrongRequest.Read.READ))
+        cluster.interceptor.dropFilter = (_, message) -> message instanceof LeaseGrant;
+        cluster.restart(1);
+        cluster.restart(2);
+        assertThat(cluster.executeStrong(0, StrongRequest.Read.READ))
                 .isEqualTo(Failure.NotReady.NO_CLUSTER_TIME);
-        assertThat(nodes.strong(1, new StrongRequest.Change(Condition.Absent.ABSENT, value)))
+        assertThat(
+                        cluster.executeStrong(
+                                1, new StrongRequest.Change(Condition.Absent.ABSENT, value)))
                 .isEqualTo(Failure.NotReady.NO_CLUSTER_TIME);
-        assertThat(nodes.stored(0).isAbsent()).isFalse();
-        nodes.missWrites();
-        nodes.pass(2_000);
-        assertThat(nodes.get(0)).containsExactly("a");
-        assertThat(nodes.strong(0, StrongRequest.Read.READ))
+        assertThat(cluster.storedSiblings(0).isAbsent()).isFalse();
+        cluster.dropWritesTo();
+        cluster.advanceMillis(2_000);
+        assertThat(cluster.get(0)).containsExactly("a");
+        assertThat(cluster.executeStrong(0, StrongRequest.Read.READ))
                 .isInstanceOf(StrongOutcome.Found.class);
     }
 
-    private static void renewed(ExpiringCluster nodes) {
-        nodes.interceptor.scanDelayMillis = 4_000;
-        CausalContext seen =
-                nodes.put(0, nodes.value(0, "old", -ExpiryLoop.MARGIN_MILLIS), null, 3);
-        nodes.pass(2_000);
-        assertThat(nodes.stored(0).isAbsent()).isFalse();
-        nodes.put(0, nodes.value(0, "new", YEAR_MILLIS), seen, 3);
-        nodes.pass(5_000);
-        assertThat(nodes.get(OUTSIDER)).containsExactly("new");
-        assertThat(nodes.rows(ShardTable.EXPIRIES)).isEqualTo(3);
+    private static void renewedValueIsNotFreed(FourNodeCluster cluster) {
+        cluster.interceptor.scanDelayMillis = 4_000;
+        CausalContext context =
+                cluster.put(
+                        0,
+                        cluster.expiringValue(0, "old", -ExpiryLoop.DELETION_DELAY_MILLIS),
+                        null,
+                        3);
+        cluster.advanceMillis(2_000);
+        assertThat(cluster.storedSiblings(0).isAbsent()).isFalse();
+        cluster.put(0, cluster.expiringValue(0, "new", YEAR_MILLIS), context, 3);
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.get(NON_REPLICA)).containsExactly("new");
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES)).isEqualTo(3);
     }
 
-    private static void strongStaysExpired(ExpiringCluster nodes) {
-        nodes.putStrong(0, nodes.value(0, "a", 1_000));
-        nodes.interceptor.loses = (_, message) -> message instanceof LeaseGrant;
-        nodes.pass(100);
-        long behind = nodes.node(1).clusterMillis() - 2_000;
-        nodes.node(1).clock().granted(behind, behind);
-        nodes.pass(1_000);
-        assertThat(nodes.strong(1, StrongRequest.Read.READ))
+    private static void strongStaysExpired(FourNodeCluster cluster) {
+        cluster.putStrong(0, cluster.expiringValue(0, "a", 1_000));
+        cluster.interceptor.dropFilter = (_, message) -> message instanceof LeaseGrant;
+        cluster.advanceMillis(100);
+        long laggingMillis = cluster.node(1).clusterMillis() - 2_000;
+        cluster.node(1).clock().onTimeGranted(laggingMillis, laggingMillis);
+        cluster.advanceMillis(1_000);
+        assertThat(cluster.executeStrong(1, StrongRequest.Read.READ))
                 .isInstanceOf(StrongOutcome.Found.class);
-        assertThat(nodes.strong(OUTSIDER, StrongRequest.Read.READ))
+        assertThat(cluster.executeStrong(NON_REPLICA, StrongRequest.Read.READ))
                 .isEqualTo(StrongOutcome.Absent.ABSENT);
-        assertThat(nodes.strong(1, StrongRequest.Read.READ)).isEqualTo(StrongOutcome.Absent.ABSENT);
+        assertThat(cluster.executeStrong(1, StrongRequest.Read.READ))
+                .isEqualTo(StrongOutcome.Absent.ABSENT);
     }
 
-    private static void heldKey(ExpiringCluster nodes) {
-        Version version = nodes.putStrong(0, nodes.value(0, "a", 1_000));
-        Consumer<StrongRequest.Action> holds =
+    private static void keyWithIntent(FourNodeCluster cluster) {
+        Version version = cluster.putStrong(0, cluster.expiringValue(0, "a", 1_000));
+        Consumer<StrongRequest.Action> assertKeyIsPresent =
                 action -> {
                     Object outcome =
-                            nodes.ask(listener ->
-                                    nodes.node(OUTSIDER)
-                                            .step(
+                            cluster.sendAndAwait(listener ->
+                                    cluster.node(NON_REPLICA)
+                                            .executeTransactionStep(
                                                     new StrongRequest(
                                                             KEY, action, null, TIMEOUT_NANOS),
                                                     listener::accept));
                     assertThat(
-                                    outcome instanceof StrongOutcome.Unresolved seen
-                                            ? seen.state().isPresent()
+                                    outcome instanceof StrongOutcome.Unresolved unresolved
+                                            ? unresolved.state().isPresent()
                                             : outcome instanceof StrongOutcome.Changed)
                             .isTrue();
                 };
-        holds.accept(
-                new StrongRequest.Intend(
+        assertKeyIsPresent.accept(
+                new StrongRequest.PlaceIntent(
                         new Intent("t", new Version(9, 9), null),
                         new Condition.Unchanged(version)));
-        nodes.pass(2_000);
-        holds.accept(StrongRequest.Inspect.INSPECT);
+        cluster.advanceMillis(2_000);
+        assertKeyIsPresent.accept(StrongRequest.Inspect.INSPECT);
         // The intent has no transaction record, so a read finds it void.
-        assertThat(nodes.strong(OUTSIDER, StrongRequest.Read.READ))
+        assertThat(cluster.executeStrong(NON_REPLICA, StrongRequest.Read.READ))
                 .isEqualTo(StrongOutcome.Absent.ABSENT);
     }
 
-    private static void cachedOutline(ExpiringCluster nodes) {
-        Version version = nodes.putStrong(0, nodes.value(0, "a", 1_000));
-        nodes.pass(1_500);
+    private static void cachedRegisterState(FourNodeCluster cluster) {
+        Version version = cluster.putStrong(0, cluster.expiringValue(0, "a", 1_000));
+        cluster.advanceMillis(1_500);
         assertThat(
-                        nodes.strong(
+                        cluster.executeStrong(
                                 0,
                                 new StrongRequest.Change(
                                         new Condition.Unchanged(version),
-                                        NamedValues.named("b", 0))))
+                                        NamedValues.create("b", 0))))
                 .isEqualTo(new StrongOutcome.ConditionFailed(null));
-        Object seen =
-                nodes.ask(listener ->
-                        nodes.node(0)
-                                .step(
+        Object outcome =
+                cluster.sendAndAwait(listener ->
+                        cluster.node(0)
+                                .executeTransactionStep(
                                         new StrongRequest(
                                                 KEY,
                                                 StrongRequest.Inspect.INSPECT,
                                                 null,
                                                 TIMEOUT_NANOS),
                                         listener::accept));
-        assertThat(((StrongOutcome.Unresolved) seen).state().version())
+        assertThat(((StrongOutcome.Unresolved) outcome).state().version())
                 .isNotNull()
                 .isNotEqualTo(version);
     }
 
-    private static void retries(ExpiringCluster nodes) {
+    private static void retriesAreIdempotent(FourNodeCluster cluster) {
         Function<String, Object> write =
                 ttl ->
-                        nodes.strong(
-                                OUTSIDER,
+                        cluster.executeStrong(
+                                NON_REPLICA,
                                 new StrongRequest.Change(
                                         Condition.Always.ALWAYS,
-                                        nodes.value(OUTSIDER, "a", 60_000),
+                                        cluster.expiringValue(NON_REPLICA, "a", 60_000),
                                         "id",
                                         ttl));
         Function<String, Object> transact =
                 ttl -> {
                     TransactionRequest.Part part =
                             new TransactionRequest.Part(
-                                    KEY, Condition.Always.ALWAYS, nodes.value(0, "b", 60_000), ttl);
-                    return nodes.ask(listener ->
-                            nodes.node(0)
+                                    KEY,
+                                    Condition.Always.ALWAYS,
+                                    cluster.expiringValue(0, "b", 60_000),
+                                    ttl);
+                    return cluster.sendAndAwait(listener ->
+                            cluster.node(0)
                                     .strongKeys()
                                     .transact(
                                             new TransactionRequest(
@@ -408,7 +440,7 @@ class ExpiryTest {
                 };
         for (Function<String, Object> send : List.of(write, transact)) {
             Object first = send.apply("1m");
-            nodes.pass(500);
+            cluster.advanceMillis(500);
             assertThat(first)
                     .isInstanceOfAny(
                             StrongOutcome.Changed.class, TransactionOutcome.Committed.class)
@@ -417,43 +449,44 @@ class ExpiryTest {
         }
     }
 
-    private static void restored(ExpiringCluster nodes) {
-        Content value = nodes.value(0, "a", TTL_MILLIS);
-        nodes.put(0, value, null, 3);
-        nodes.putStrong(0, value);
-        nodes.pass(100);
-        Machine machine = nodes.machines.get(1);
-        List<SimulatedDisk> copies = machine.disks().copies();
-        byte[] lives = machine.lives().found();
-        nodes.pass(FREED_MILLIS);
+    private static void restoredValuesAreFreedAgain(FourNodeCluster cluster) {
+        Content value = cluster.expiringValue(0, "a", TTL_MILLIS);
+        cluster.put(0, value, null, 3);
+        cluster.putStrong(0, value);
+        cluster.advanceMillis(100);
+        Machine machine = cluster.machines.get(1);
+        List<SimulatedDisk> copies = machine.disks().copyAll();
+        byte[] runHistory = machine.runHistoryDisk().read();
+        cluster.advanceMillis(TIME_UNTIL_FREED_MILLIS);
         machine.crash();
-        machine.putBack(copies, lives);
-        machine.copyFiles();
-        assertThat(nodes.rows(ShardTable.EXPIRIES)).isEqualTo(2);
+        machine.restore(copies, runHistory);
+        machine.changeFileIdentity();
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES)).isEqualTo(2);
         machine.start();
-        nodes.pass(20_000);
-        assertThat(nodes.get(1)).isEmpty();
-        assertThat(nodes.strong(1, StrongRequest.Read.READ)).isEqualTo(StrongOutcome.Absent.ABSENT);
-        assertThat(nodes.rows(ShardTable.EXPIRIES)).isZero();
+        cluster.advanceMillis(20_000);
+        assertThat(cluster.get(1)).isEmpty();
+        assertThat(cluster.executeStrong(1, StrongRequest.Read.READ))
+                .isEqualTo(StrongOutcome.Absent.ABSENT);
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES)).isZero();
     }
 
-    private static void withoutExpiry(ExpiringCluster nodes) {
-        nodes.put(0, NamedValues.named("a", 0), null, 3);
-        nodes.putStrong(0, NamedValues.named("a", 0));
-        nodes.pass(3_000);
-        assertThat(nodes.rows(ShardTable.EXPIRIES)).isZero();
-        assertThat(nodes.interceptor.expiryScans).isZero();
+    private static void withoutExpiry(FourNodeCluster cluster) {
+        cluster.put(0, NamedValues.create("a", 0), null, 3);
+        cluster.putStrong(0, NamedValues.create("a", 0));
+        cluster.advanceMillis(3_000);
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES)).isZero();
+        assertThat(cluster.interceptor.expiryScans).isZero();
     }
 
-    private static void load(
-            ExpiringCluster nodes, int first, int count, Content value, boolean isStrong) {
+    private static void writeKeys(
+            FourNodeCluster cluster, int first, int count, Content value, boolean isStrong) {
         List<Object> outcomes = new ArrayList<>();
         for (int i = first; i < first + count; i++) {
             Key key = Key.of(KEY.bucket(), Integer.toString(i).getBytes(UTF_8));
             if (isStrong) {
-                nodes.node(i % 4)
+                cluster.node(i % 4)
                         .strongKeys()
-                        .strong(
+                        .execute(
                                 new StrongRequest(
                                         key,
                                         new StrongRequest.Change(Condition.Always.ALWAYS, value),
@@ -461,7 +494,7 @@ class ExpiryTest {
                                         TIMEOUT_NANOS),
                                 outcomes::add);
             } else {
-                nodes.node(i % 4)
+                cluster.node(i % 4)
                         .ordinaryKeys()
                         .put(
                                 new PutRequest(
@@ -469,13 +502,13 @@ class ExpiryTest {
                                         value,
                                         null,
                                         3,
-                                        ReplicaCount.Word.ALL,
+                                        ReplicaCount.Symbolic.ALL,
                                         null,
                                         TIMEOUT_NANOS),
                                 outcomes::add);
             }
         }
-        nodes.pass(100);
+        cluster.advanceMillis(100);
         assertThat(outcomes).hasSize(count).noneMatch(Failure.class::isInstance);
     }
 
@@ -483,87 +516,93 @@ class ExpiryTest {
     @Test
     void manyValuesThatExpireTogetherAreFreedWithinTheBudget() {
         int keys = Integer.getInteger("expiring.keys", 4_000);
-        Scenario.RepairConfig usual = Scenario.RepairConfig.WITHOUT_HINTS;
+        Scenario.RepairConfig defaults = Scenario.RepairConfig.WITHOUT_HINTS;
         // Each second, a shard may free two pages of rows.
-        ExpiringCluster nodes =
-                new ExpiringCluster(
+        FourNodeCluster cluster =
+                new FourNodeCluster(
                         ExpiryFault.NONE,
                         new Scenario.RepairConfig(
-                                usual.hints(), usual.hintBytes(), usual.repair(), 16 << 10));
-        Content value = nodes.value(0, "a", keys * 2L);
+                                defaults.hints(),
+                                defaults.maxHintBytes(),
+                                defaults.repair(),
+                                16 << 10));
+        Content value = cluster.expiringValue(0, "a", keys * 2L);
         for (int first = 0; first < keys; first += 50) {
-            load(nodes, first, 50, value, false);
+            writeKeys(cluster, first, 50, value, false);
         }
-        nodes.pass(
+        cluster.advanceMillis(
                 value.expiresAtMillis()
-                        + ExpiryLoop.MARGIN_MILLIS
+                        + ExpiryLoop.DELETION_DELAY_MILLIS
                         + 2_000
-                        - nodes.node(0).clusterMillis());
-        assertThat(nodes.count(Event.RECORD_EXPIRED)).isBetween(1, 6 * 8 * 128);
-        nodes.pass(3_000);
-        assertThat(nodes.node(0).overdueExpiryMillis() + nodes.node(1).overdueExpiryMillis())
+                        - cluster.node(0).clusterMillis());
+        assertThat(cluster.eventCount(Event.RECORD_EXPIRED)).isBetween(1, 6 * 8 * 128);
+        cluster.advanceMillis(3_000);
+        assertThat(cluster.node(0).overdueExpiryMillis() + cluster.node(1).overdueExpiryMillis())
                 .isPositive();
-        nodes.pass(keys * 5L);
-        assertThat(nodes.count(Event.RECORD_EXPIRED)).isEqualTo(3 * keys);
-        assertThat(nodes.rows(ShardTable.EXPIRIES) + nodes.node(0).overdueExpiryMillis()).isZero();
+        cluster.advanceMillis(keys * 5L);
+        assertThat(cluster.eventCount(Event.RECORD_EXPIRED)).isEqualTo(3 * keys);
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES) + cluster.node(0).overdueExpiryMillis())
+                .isZero();
     }
 
     @Tag("ci")
     @Test
-    void aSteadyLoadReachesASteadySizeAndLeavesNothing() {
-        ExpiringCluster nodes =
-                new ExpiringCluster(
+    void storageStaysBoundedUnderSteadyLoadAndEmptiesAfterwards() {
+        FourNodeCluster cluster =
+                new FourNodeCluster(
                         ExpiryFault.NONE,
                         new Scenario.RepairConfig(
                                 HintSettings.DEFAULT,
                                 1 << 20,
                                 new RepairSettings(true, 5_000, 2_000),
                                 0));
-        int idle = size(nodes);
+        int baselineRows = totalRows(cluster);
         int[] peaks = new int[3];
         for (int second = 0; second < 150; second++) {
-            load(nodes, 4 * second, 3, nodes.value(0, "a", 1_000), false);
-            load(nodes, 4 * second + 3, 1, nodes.value(0, "a", 1_000), true);
-            nodes.pass(800);
-            peaks[second / 50] = Math.max(peaks[second / 50], size(nodes) - idle);
+            writeKeys(cluster, 4 * second, 3, cluster.expiringValue(0, "a", 1_000), false);
+            writeKeys(cluster, 4 * second + 3, 1, cluster.expiringValue(0, "a", 1_000), true);
+            cluster.advanceMillis(800);
+            peaks[second / 50] = Math.max(peaks[second / 50], totalRows(cluster) - baselineRows);
         }
         assertThat(peaks[2]).isPositive().isLessThan(peaks[1] * 5 / 4);
-        nodes.pass(45_000);
-        assertThat(size(nodes)).isEqualTo(idle);
+        cluster.advanceMillis(45_000);
+        assertThat(totalRows(cluster)).isEqualTo(baselineRows);
     }
 
-    private static int size(ExpiringCluster nodes) {
+    private static int totalRows(FourNodeCluster cluster) {
         return Stream.of(
                         ShardTable.RECORDS,
                         ShardTable.LISTING,
                         ShardTable.TOMBSTONES,
-                        ShardTable.CELLS,
-                        ShardTable.CELL_LISTING,
+                        ShardTable.REGISTERS,
+                        ShardTable.REGISTER_LISTING,
                         ShardTable.EXPIRIES)
-                .mapToInt(nodes::rows)
+                .mapToInt(cluster::rowCount)
                 .sum();
     }
 
     @Test
     void aRangeReadHidesExpiredValues() {
-        ExpiringCluster at = new ExpiringCluster(ExpiryFault.NONE);
-        Key key = ExpiringCluster.KEY;
-        KeyRange all =
+        FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+        Key key = FourNodeCluster.KEY;
+        KeyRange range =
                 new KeyRange(
                         key.bucket(),
-                        at.cluster.partitioner().of(key),
+                        cluster.simulation.partitioner().of(key),
                         new byte[0],
                         null,
                         null,
                         false);
-        RangeRequest read = new RangeRequest(all, 9, 99, null, ExpiringCluster.TIMEOUT_NANOS);
+        RangeRequest read = new RangeRequest(range, 9, 99, null, FourNodeCluster.TIMEOUT_NANOS);
         for (long ttlMillis : List.of(-5_000L, 60_000L)) {
-            at.put(0, at.value(0, "v", ttlMillis), null, 3);
+            cluster.put(0, cluster.expiringValue(0, "v", ttlMillis), null, 3);
             Object ordinary =
-                    at.ask(listener -> at.node(0).ordinaryKeys().range(read, listener::accept));
-            at.putStrong(0, at.value(0, "v", ttlMillis));
+                    cluster.sendAndAwait(listener ->
+                            cluster.node(0).ordinaryKeys().range(read, listener::accept));
+            cluster.putStrong(0, cluster.expiringValue(0, "v", ttlMillis));
             Object strong =
-                    at.ask(listener -> at.node(0).strongKeys().rangeStrong(read, listener::accept));
+                    cluster.sendAndAwait(listener ->
+                            cluster.node(0).strongKeys().rangeStrong(read, listener::accept));
 
             assertThat(List.of(ordinary, strong))
                     .map(page -> ((RangeOutcome.Page) page).entries().size())
@@ -572,17 +611,17 @@ class ExpiryTest {
     }
 
     @Test
-    void concurrentTouchesAreReadAsOneValueWithTheLatestExpiry() {
-        ExpiringCluster touched = new ExpiringCluster(ExpiryFault.NONE);
-        CausalContext seen = touched.put(0, touched.value(0, "v", 5_000), null, 3);
-        Content longest = touched.value(0, "v", 60_000);
-        touched.put(0, touched.value(0, "v", 2_000), seen, 3);
-        touched.put(1, longest, seen, 3);
-        touched.put(2, longest, seen, 3);
-        assertThat(touched.get(3)).containsExactly("v");
-        touched.pass(3_000);
-        assertThat(touched.get(3)).containsExactly("v");
-        touched.put(1, touched.value(1, "other", 9_000), seen, 3);
-        assertThat(touched.get(3)).containsExactlyInAnyOrder("v", "other");
+    void concurrentTtlRenewalsAreReadAsOneValueWithTheLatestExpiry() {
+        FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+        CausalContext context = cluster.put(0, cluster.expiringValue(0, "v", 5_000), null, 3);
+        Content longest = cluster.expiringValue(0, "v", 60_000);
+        cluster.put(0, cluster.expiringValue(0, "v", 2_000), context, 3);
+        cluster.put(1, longest, context, 3);
+        cluster.put(2, longest, context, 3);
+        assertThat(cluster.get(3)).containsExactly("v");
+        cluster.advanceMillis(3_000);
+        assertThat(cluster.get(3)).containsExactly("v");
+        cluster.put(1, cluster.expiringValue(1, "other", 9_000), context, 3);
+        assertThat(cluster.get(3)).containsExactlyInAnyOrder("v", "other");
     }
 }

@@ -24,14 +24,14 @@ final class FeedConsumer {
     final ChangeFilter filter;
 
     /** The names of each key's values. */
-    final SortedMap<Key, List<String>> copy = new TreeMap<>();
+    final SortedMap<Key, List<String>> bucketCopy = new TreeMap<>();
 
     /** The lasting values that came back after an event had replaced them. */
-    final List<String> returned = new ArrayList<>();
+    final List<String> resurrected = new ArrayList<>();
 
-    int events;
+    int eventCount;
     int restarts;
-    boolean skipsPast;
+    boolean startsFromNow;
     private final FeedFault fault;
     private final Set<String> replaced = new TreeSet<>();
     private final Set<String> expiring = new TreeSet<>();
@@ -42,9 +42,9 @@ final class FeedConsumer {
         this.fault = fault;
     }
 
-    static ChangeFilter all(SimulatedCluster cluster, boolean isStrong) {
+    static ChangeFilter wholeBucketFilter(SimulatedCluster cluster, boolean isStrong) {
         return new ChangeFilter(
-                ExpiryInterceptor.PREFIX,
+                ExpiryInterceptor.BUCKET_PREFIX,
                 isStrong,
                 new byte[0],
                 0,
@@ -56,8 +56,10 @@ final class FeedConsumer {
             FeedCursor since = cursor == null ? null : FeedCursor.decode(cursor, filter);
             return new FeedRequest(
                     filter,
-                    since != null && fault == FeedFault.NO_410 ? renewed(since, node) : since,
-                    skipsPast && since == null,
+                    since != null && fault == FeedFault.CURSOR_NEVER_EXPIRES
+                            ? renewed(since, node)
+                            : since,
+                    startsFromNow && since == null,
                     limit,
                     waitMillis * Scenario.MILLIS,
                     3_000 * Scenario.MILLIS);
@@ -66,17 +68,22 @@ final class FeedConsumer {
         }
     }
 
-    private static FeedCursor renewed(FeedCursor was, Node node) {
+    private static FeedCursor renewed(FeedCursor original, Node node) {
         return new FeedCursor(
-                was.feedId(), node.clusterMillis(), was.shardCounts(), was.positions());
+                original.feedId(),
+                node.clusterMillis(),
+                original.shardCounts(),
+                original.positions());
     }
 
     /** Returns whether it has caught up. */
-    boolean take(Node node, Object outcome) {
+    boolean applyAndCheckCaughtUp(Node node, Object outcome) {
         if (outcome instanceof FeedOutcome.Events page) {
             page.events().forEach(this::apply);
             cursor =
-                    (fault == FeedFault.ALWAYS_FRESH ? renewed(page.cursor(), node) : page.cursor())
+                    (fault == FeedFault.ALWAYS_RENEWS_CURSOR
+                                    ? renewed(page.cursor(), node)
+                                    : page.cursor())
                             .encode(filter);
             return page.isCaughtUp();
         }
@@ -84,7 +91,7 @@ final class FeedConsumer {
                 || outcome == FeedOutcome.Rejection.OTHER_FEED) {
             restarts++;
             cursor = null;
-            copy.clear();
+            bucketCopy.clear();
             replaced.clear();
         }
         return false;
@@ -94,28 +101,30 @@ final class FeedConsumer {
         if (event.isDeleted()) {
             return List.of();
         }
-        return event.strong() != null
-                ? List.of(event.strong().content())
-                : Objects.requireNonNull(event.ordinary()).siblings().values().stream()
+        return event.strongValue() != null
+                ? List.of(event.strongValue().content())
+                : Objects.requireNonNull(event.ordinaryValue()).siblings().values().stream()
                         .map(Sibling::value)
                         .filter(Content.class::isInstance)
                         .toList();
     }
 
     private void apply(FeedOutcome.Event event) {
-        events++;
+        eventCount++;
         values(event).stream()
                 .filter(Value::hasExpiry)
-                .map(NamedValues::name)
+                .map(NamedValues::nameOf)
                 .forEach(expiring::add);
-        List<String> names = values(event).stream().map(NamedValues::name).toList();
+        List<String> names = values(event).stream().map(NamedValues::nameOf).toList();
         names.stream()
                 .filter(name -> replaced.contains(name) && !expiring.contains(name))
-                .forEach(returned::add);
-        List<String> before =
-                names.isEmpty() ? copy.remove(event.key()) : copy.put(event.key(), names);
-        if (before != null) {
-            before.stream().filter(name -> !names.contains(name)).forEach(replaced::add);
+                .forEach(resurrected::add);
+        List<String> previousNames =
+                names.isEmpty()
+                        ? bucketCopy.remove(event.key())
+                        : bucketCopy.put(event.key(), names);
+        if (previousNames != null) {
+            previousNames.stream().filter(name -> !names.contains(name)).forEach(replaced::add);
         }
     }
 }

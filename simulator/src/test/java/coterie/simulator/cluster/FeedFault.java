@@ -7,35 +7,35 @@ package coterie.simulator.cluster;
 enum FeedFault {
     NONE,
     /** Only the coordinator of a write lists the key. */
-    WRITES_ONLY,
+    INDEXES_ONLY_AT_COORDINATOR,
     /** A position of an unknown run is trusted. */
-    NO_RUNS,
+    TRUSTS_UNKNOWN_RUN,
     /** A position is trusted beyond the end of its run. */
-    PAST_RUN_END,
+    TRUSTS_POSITION_PAST_RUN_END,
     /** The cursor moves over rows that have had no event. */
-    CURSOR_FIRST,
+    CURSOR_SKIPS_ROWS,
     /** The read of an event need not cover the row's context. */
-    NO_CONTEXT,
+    IGNORES_CHANGE_CONTEXT,
     /** A strong key is read before its row's ballot is settled. */
-    UNSETTLED,
+    READS_UNSETTLED_BALLOT,
     /** Each replica's row makes an event. */
     NO_DEDUP,
     /** Any passed row of a key stands for all its states. */
-    ANY_STAMP,
+    DEDUPS_BY_KEY_ONLY,
     /** Keys from before the feed are not listed. */
     NO_BACKFILL,
     /** Tombstones are purged regardless of the feed. */
-    EARLY_COLLECTION,
+    EARLY_PURGE,
     /** A cursor never expires. */
-    NO_410,
+    CURSOR_NEVER_EXPIRES,
     /** A page that has not caught up renews the cursor. */
-    ALWAYS_FRESH,
+    ALWAYS_RENEWS_CURSOR,
     /** A shard that does not respond counts as read to its end. */
-    IGNORES_SILENT,
+    SKIPS_UNRESPONSIVE_SHARD,
     /** A shard that has lost writes counts as complete. */
-    TRUSTS_INCOMPLETE,
+    TRUSTS_INCOMPLETE_SHARD,
     /** A shard counts as complete although it is in another epoch than the reader. */
-    ANY_EPOCH,
+    IGNORES_EPOCH_MISMATCH,
     /** An event is the state of a single replica. */
-    REPLICA_STATE
+    EMITS_UNREPLICATED_STATE
 }

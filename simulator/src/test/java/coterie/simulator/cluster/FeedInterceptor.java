@@ -7,12 +7,12 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.CellScan;
 import coterie.storage.ChangePosition;
 import coterie.storage.ChangeScan;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.Page;
+import coterie.storage.RegisterRowScan;
 import coterie.storage.Stamp;
 import coterie.storage.StampScan;
 import coterie.storage.StorageEngine;
@@ -29,17 +29,17 @@ import org.jspecify.annotations.Nullable;
 /** Plants a {@link FeedFault}, and lets a test lose messages. */
 final class FeedInterceptor implements Interceptor {
     /** Which messages are lost. */
-    interface Loss {
+    interface DropFilter {
         boolean test(NodeId from, NodeId to, Message message);
     }
 
-    Loss loses = (_, _, _) -> false;
+    DropFilter dropFilter = (_, _, _) -> false;
     boolean hasFeed;
     int feedMessages;
-    int cellScans;
+    int registerScans;
     private final SimulatedCluster cluster;
     private final FeedFault fault;
-    private final Set<String> coordinated = new TreeSet<>();
+    private final Set<String> coordinatedWrites = new TreeSet<>();
     private final Set<Key> writtenWithFeed = new TreeSet<>();
 
     FeedInterceptor(SimulatedCluster cluster, FeedFault fault) {
@@ -48,48 +48,51 @@ final class FeedInterceptor implements Interceptor {
     }
 
     @Override
-    public boolean owns(Key key) {
-        return key.bucket().startsWith(ExpiryInterceptor.PREFIX);
+    public boolean isCheckedByTest(Key key) {
+        return key.bucket().startsWith(ExpiryInterceptor.BUCKET_PREFIX);
     }
 
     @Override
-    public @Nullable Message outgoing(NodeId from, NodeId to, Message message) {
+    public @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
         feedMessages += message instanceof FeedPeerRequest ? 1 : 0;
-        boolean isLost = loses.test(from, to, message);
+        boolean isLost = dropFilter.test(from, to, message);
         if (message instanceof PeerReply.ChangePage reply) {
-            ChangePosition at = reply.page().from();
-            if (isLost && fault == FeedFault.IGNORES_SILENT) {
+            ChangePosition position = reply.page().from();
+            if (isLost && fault == FeedFault.SKIPS_UNRESPONSIVE_SHARD) {
                 return new PeerReply.ChangePage(
                         reply.id(),
                         reply.epoch(),
-                        reply.shards(),
+                        reply.shardCount(),
                         true,
-                        new ChangeScan.Result(at, List.of(), at.number(), true, true));
+                        new ChangeScan.Result(
+                                position, List.of(), position.sequence(), true, true));
             }
-            if (!isLost && fault == FeedFault.TRUSTS_INCOMPLETE) {
+            if (!isLost && fault == FeedFault.TRUSTS_INCOMPLETE_SHARD) {
                 return new PeerReply.ChangePage(
-                        reply.id(), reply.epoch(), reply.shards(), true, reply.page());
+                        reply.id(), reply.epoch(), reply.shardCount(), true, reply.page());
             }
         }
-        if (fault == FeedFault.ANY_EPOCH && message instanceof FeedPeerRequest.Changes asked) {
+        if (fault == FeedFault.IGNORES_EPOCH_MISMATCH
+                && message instanceof FeedPeerRequest.Changes request) {
             Node receiver = Objects.requireNonNull(cluster.machine(to).process()).node();
             return new FeedPeerRequest.Changes(
-                    asked.id(), receiver.adopted(), asked.shard(), asked.scan());
+                    request.id(), receiver.adoptedEpoch(), request.shard(), request.scan());
         }
-        if (fault == FeedFault.REPLICA_STATE
+        if (fault == FeedFault.EMITS_UNREPLICATED_STATE
                 && isLost
-                && message instanceof WriteRequest.Replicate copy) {
+                && message instanceof WriteRequest.Replicate replicate) {
             // The read takes its write-back for done, so the event rests on one replica.
             Node sender = Objects.requireNonNull(cluster.machine(from).process()).node();
-            sender.peerListener().received(to, new PeerReply.Stored(copy.id(), copy.epoch()));
+            sender.peerListener()
+                    .onMessage(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));
         }
         return isLost ? null : message;
     }
 
     @Override
-    public CommitStep step(NodeId node, CommitStep step) {
+    public CommitStep alterStep(NodeId node, CommitStep step) {
         if (step.update() instanceof CoordinatedWrite) {
-            coordinated.add(node + " " + step.slot().key());
+            coordinatedWrites.add(node + " " + step.slot().key());
             if (hasFeed) {
                 writtenWithFeed.add(step.slot().key());
             }
@@ -101,15 +104,15 @@ final class FeedInterceptor implements Interceptor {
     @SuppressWarnings("unchecked") // each scan is replaced by one of its own type
     public <P> void scan(
             NodeId node, StorageEngine engine, TableScan<P> scan, Consumer<@Nullable P> listener) {
-        cellScans += scan instanceof CellScan ? 1 : 0;
+        registerScans += scan instanceof RegisterRowScan ? 1 : 0;
         switch (scan) {
             case ChangeScan changes ->
-                    inRun(
+                    alterScanPosition(
                             engine,
                             changes,
-                            wanted ->
+                            alteredScan ->
                                     engine.scan(
-                                            wanted,
+                                            alteredScan,
                                             page ->
                                                     listener.accept(
                                                             page == null
@@ -118,46 +121,50 @@ final class FeedInterceptor implements Interceptor {
             case StampScan stamps ->
                     engine.scan(
                             stamps,
-                            found ->
+                            storedStamps ->
                                     listener.accept(
-                                            found == null
+                                            storedStamps == null
                                                     ? null
                                                     : (P)
-                                                            found.stream()
-                                                                    .map(one ->
+                                                            storedStamps.stream()
+                                                                    .map(stamp ->
                                                                             fault
                                                                                             == FeedFault
                                                                                                     .NO_DEDUP
                                                                                     ? Stamp.NONE
-                                                                                    : altered(one))
+                                                                                    : altered(
+                                                                                            stamp))
                                                                     .toList()));
-            case TombstoneScan tombstones when fault == FeedFault.EARLY_COLLECTION ->
+            case TombstoneScan tombstones when fault == FeedFault.EARLY_PURGE ->
                     engine.scan(
                             tombstones,
-                            page -> listener.accept(page == null ? null : (P) aged(page)));
+                            page -> listener.accept(page == null ? null : (P) backdated(page)));
             default -> engine.scan(scan, listener);
         }
     }
 
-    private void inRun(StorageEngine engine, ChangeScan scan, Consumer<ChangeScan> next) {
+    private void alterScanPosition(
+            StorageEngine engine, ChangeScan scan, Consumer<ChangeScan> onScan) {
         ChangePosition after = scan.after();
-        if (after == null || (fault != FeedFault.NO_RUNS && fault != FeedFault.PAST_RUN_END)) {
-            next.accept(scan);
+        if (after == null
+                || (fault != FeedFault.TRUSTS_UNKNOWN_RUN
+                        && fault != FeedFault.TRUSTS_POSITION_PAST_RUN_END)) {
+            onScan.accept(scan);
             return;
         }
         engine.scan(
                 scan,
                 page ->
-                        next.accept(
+                        onScan.accept(
                                 page == null
-                                                || (page.from().number() == 0)
-                                                        != (fault == FeedFault.NO_RUNS)
+                                                || (page.from().sequence() == 0)
+                                                        != (fault == FeedFault.TRUSTS_UNKNOWN_RUN)
                                         ? scan
                                         : new ChangeScan(
                                                 scan.filter(),
                                                 scan.feedId(),
                                                 new ChangePosition(
-                                                        page.from().run(), after.number()),
+                                                        page.from().runId(), after.sequence()),
                                                 scan.maxRows())));
     }
 
@@ -165,42 +172,42 @@ final class FeedInterceptor implements Interceptor {
         List<ChangeScan.Entry> rows =
                 page.entries().stream()
                         .filter(row ->
-                                fault != FeedFault.WRITES_ONLY
-                                        || coordinated.contains(node + " " + row.key()))
+                                fault != FeedFault.INDEXES_ONLY_AT_COORDINATOR
+                                        || coordinatedWrites.contains(node + " " + row.key()))
                         .filter(row ->
                                 fault != FeedFault.NO_BACKFILL
                                         || writtenWithFeed.contains(row.key()))
-                        .limit(fault == FeedFault.CURSOR_FIRST ? 1 : Long.MAX_VALUE)
+                        .limit(fault == FeedFault.CURSOR_SKIPS_ROWS ? 1 : Long.MAX_VALUE)
                         .map(row ->
                                 new ChangeScan.Entry(
                                         row.position(),
                                         row.key(),
                                         altered(row.stamp()),
-                                        fault == FeedFault.NO_CONTEXT
+                                        fault == FeedFault.IGNORES_CHANGE_CONTEXT
                                                 ? CausalContext.EMPTY
                                                 : row.context()))
                         .toList();
         return new ChangeScan.Result(
-                page.from(), rows, page.to(), page.isAtEnd(), page.isIndexed());
+                page.from(), rows, page.to(), page.isAtEnd(), page.isIndexComplete());
     }
 
     private Stamp altered(Stamp stamp) {
         return switch (stamp.equals(Stamp.NONE) ? FeedFault.NONE : fault) {
-            case ANY_STAMP -> new Stamp(0, 0, 1);
-            case UNSETTLED -> new Stamp(-stamp.high(), stamp.middle(), stamp.low());
+            case DEDUPS_BY_KEY_ONLY -> new Stamp(0, 0, 1);
+            case READS_UNSETTLED_BALLOT -> new Stamp(-stamp.high(), stamp.middle(), stamp.low());
             default -> stamp;
         };
     }
 
-    private static Page<TombstoneScan.Entry, Key> aged(Page<TombstoneScan.Entry, Key> page) {
+    private static Page<TombstoneScan.Entry, Key> backdated(Page<TombstoneScan.Entry, Key> page) {
         return new Page<>(
                 page.entries().stream()
-                        .map(one ->
+                        .map(entry ->
                                 new TombstoneScan.Entry(
-                                        one.key(),
-                                        one.commit(),
-                                        one.storedAtMillis() - 3_600_000,
-                                        one.idle()))
+                                        entry.key(),
+                                        entry.commit(),
+                                        entry.storedAtMillis() - 3_600_000,
+                                        entry.prunableEntries()))
                         .toList(),
                 page.resumeAfter());
     }

@@ -18,53 +18,59 @@ import org.junit.jupiter.api.Test;
 class FeedSimulationTest {
     private static void run(Seeds seeds) {
         List<String> violations = new ArrayList<>();
-        Set<Event> seen = EnumSet.noneOf(Event.class);
-        Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
-        long events = 0;
+        Set<Event> observedEvents = EnumSet.noneOf(Event.class);
+        Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
+        long feedEventCount = 0;
         for (long seed : seeds) {
             List<SimulatedCluster> clusters = new ArrayList<>();
-            List<ExpiryPlot> expiry = new ArrayList<>();
-            List<FeedPlot> feed = new ArrayList<>();
+            List<ExpiryWorkload> expiryWorkloads = new ArrayList<>();
+            List<FeedWorkload> feedWorkloads = new ArrayList<>();
             Simulation.runUntilHealing(
                     ExpirySimulationTest.scenario(seed),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());
-                        expiry.add(new ExpiryPlot(script.cluster()));
-                        feed.add(new FeedPlot(script.cluster()));
-                        expiry.getFirst().start();
-                        feed.getFirst().start();
+                        expiryWorkloads.add(new ExpiryWorkload(script.cluster()));
+                        feedWorkloads.add(new FeedWorkload(script.cluster()));
+                        expiryWorkloads.getFirst().start();
+                        feedWorkloads.getFirst().start();
                         script.after(70_000, () -> {});
                     });
-            expiry.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
-            feed.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
-            events += feed.getFirst().events();
-            seen.addAll(clusters.getFirst().marks().keySet());
-            mishaps.addAll(clusters.getFirst().mishaps());
+            expiryWorkloads
+                    .getFirst()
+                    .finish()
+                    .forEach(violation -> violations.add("seed " + seed + ": " + violation));
+            feedWorkloads
+                    .getFirst()
+                    .finish()
+                    .forEach(violation -> violations.add("seed " + seed + ": " + violation));
+            feedEventCount += feedWorkloads.getFirst().eventCount();
+            observedEvents.addAll(clusters.getFirst().eventCounts().keySet());
+            coverageEvents.addAll(clusters.getFirst().coverageEvents());
         }
         assertThat(violations).isEmpty();
-        assertThat(events).isGreaterThan(20 * seeds.count());
-        assertThat(seen)
+        assertThat(feedEventCount).isGreaterThan(20 * seeds.count());
+        assertThat(observedEvents)
                 .contains(
                         Event.RECORD_EXPIRED,
                         Event.REGISTER_EXPIRED,
                         Event.TRANSACTION_COMMITTED,
-                        Event.TOMBSTONE_COLLECTED,
-                        Event.STRONG_TOMBSTONE_COLLECTED,
-                        Event.REPLICA_MADE);
-        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
+                        Event.TOMBSTONE_PURGED,
+                        Event.STRONG_TOMBSTONE_PURGED,
+                        Event.REPLICA_TRANSFER_COMPLETED);
+        assertThat(coverageEvents).contains(CoverageEvent.DISK_ROLLED_BACK);
     }
 
     @Test
     @Tag("ci")
-    void aCopyFromTheFeedEndsEqualToTheBucketAndNeverGoesBack() {
+    void copyBuiltFromFeedMatchesBucketAndNeverRegresses() {
         run(new Seeds(1, 4));
     }
 
     @Test
     @Tag("long")
     @Tag("ring-changes")
-    void theSameHoldsForManySeeds() {
-        run(Seeds.ofLongRun(40));
+    void copyBuiltFromFeedMatchesBucketForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(40));
     }
 }

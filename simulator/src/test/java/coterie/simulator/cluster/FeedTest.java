@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import static coterie.simulator.cluster.ExpiringCluster.KEY;
-import static coterie.simulator.cluster.ExpiringCluster.TIMEOUT_NANOS;
+import static coterie.simulator.cluster.FourNodeCluster.KEY;
+import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -57,44 +57,49 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FeedTest {
     private static final long RETENTION_MILLIS = 200_000;
 
-    private final ExpiringCluster nodes = new ExpiringCluster(ExpiryFault.NONE);
-    private FeedInterceptor wires = plant(FeedFault.NONE);
+    private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+    private FeedInterceptor interceptor = plantFault(FeedFault.NONE);
     private FeedFault fault = FeedFault.NONE;
-    private int turn;
+    private int nextNode;
 
-    private FeedInterceptor plant(FeedFault planted) {
-        FeedInterceptor interceptor = new FeedInterceptor(nodes.cluster, planted);
-        nodes.cluster.intercept(interceptor);
-        return interceptor;
+    private FeedInterceptor plantFault(FeedFault planted) {
+        FeedInterceptor newInterceptor = new FeedInterceptor(cluster.simulation, planted);
+        cluster.simulation.setInterceptor(newInterceptor);
+        return newInterceptor;
     }
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @SuppressWarnings("JUnitMethodInvoked") // the same scenario must fail with the fault
-    void aPlantedFaultIsFound(FeedFault planted) {
+    void plantedFaultIsDetected(FeedFault planted) {
         fault = planted;
-        wires = plant(planted);
+        interceptor = plantFault(planted);
         assertThatThrownBy(
                         () -> {
                             switch (planted) {
-                                case WRITES_ONLY -> aWriteIsListedWithoutItsCoordinator();
-                                case NO_RUNS -> aDirectoryFromBeforeTheRunIsReadFromItsStart();
-                                case PAST_RUN_END -> aRestoredDirectoryIsReadFromWhereItsRunEnded();
-                                case CURSOR_FIRST, NO_DEDUP, NO_BACKFILL ->
+                                case INDEXES_ONLY_AT_COORDINATOR ->
+                                        writeIsDeliveredWhenItsCoordinatorDoesNotRespond();
+                                case TRUSTS_UNKNOWN_RUN ->
+                                        shardRestoredToBeforeItsFirstChangeIsRescannedFromStart();
+                                case TRUSTS_POSITION_PAST_RUN_END ->
+                                        restoredShardIsRescannedFromThePositionOfItsBackup();
+                                case CURSOR_SKIPS_ROWS, NO_DEDUP, NO_BACKFILL ->
                                         aConsumerThatChangesNodesAfterEachPageGetsEachKeyOnce();
-                                case NO_CONTEXT ->
-                                        aWriteOnOneReplicaHoldsUpItsShardUntilItCanBeRead();
-                                case UNSETTLED -> aVoteThatIsChosenLaterIsNotMissed();
-                                case ANY_STAMP -> aReplicaThatMissedAWriteDoesNotHideIt();
-                                case EARLY_COLLECTION ->
-                                        tombstonesStayForTheFeedWithoutRepeatedSweeps();
-                                case NO_410, ALWAYS_FRESH ->
+                                case IGNORES_CHANGE_CONTEXT ->
+                                        feedDoesNotCatchUpUntilWriteOnOneReplicaIsReadable();
+                                case READS_UNSETTLED_BALLOT ->
+                                        strongWriteChosenAfterItsRowWasScannedIsDelivered();
+                                case DEDUPS_BY_KEY_ONLY ->
+                                        writeIsDeliveredEvenIfOneReplicaMissedIt();
+                                case EARLY_PURGE ->
+                                        tombstonesAreRetainedForFeedWithoutRepeatedScans();
+                                case CURSOR_NEVER_EXPIRES, ALWAYS_RENEWS_CURSOR ->
                                         aConsumerThatCannotCatchUpInTimeMustStartAgain();
-                                case IGNORES_SILENT, TRUSTS_INCOMPLETE ->
-                                        nobodyCatchesUpWithoutAReplicaOfEachMajority();
-                                case ANY_EPOCH -> aNodeInAnOlderEpochDoesNotCatchUp();
-                                case REPLICA_STATE ->
-                                        eventsDoNotGoBackWhenTheOnlyReplicaOfAWriteIsLost();
+                                case SKIPS_UNRESPONSIVE_SHARD, TRUSTS_INCOMPLETE_SHARD ->
+                                        feedDoesNotCatchUpWhileMostReplicasAreSilentOrIncomplete();
+                                case IGNORES_EPOCH_MISMATCH -> aNodeInAnOlderEpochDoesNotCatchUp();
+                                case EMITS_UNREPLICATED_STATE ->
+                                        oldValueDoesNotReappearWhenTheOnlyReplicaOfAWriteIsLost();
                                 case NONE -> {}
                             }
                         })
@@ -106,47 +111,48 @@ class FeedTest {
         Command set =
                 new Command.SetBucket(KEY.bucket(), BucketProperties.DEFAULT.withFeed(millis, id));
         assertThat(
-                        nodes.ask(listener ->
-                                nodes.node(0).propose(set, TIMEOUT_NANOS, listener::accept)))
-                .isInstanceOf(ProposalResult.Agreed.class);
-        wires.hasFeed = true;
-        nodes.pass(1_000);
+                        cluster.sendAndAwait(listener ->
+                                cluster.node(0).propose(set, TIMEOUT_NANOS, listener::accept)))
+                .isInstanceOf(ProposalResult.Committed.class);
+        interceptor.hasFeed = true;
+        cluster.advanceMillis(1_000);
     }
 
-    private FeedConsumer consumer(boolean isStrong) {
+    private FeedConsumer enableFeedAndCreateConsumer(boolean isStrong) {
         setFeed(RETENTION_MILLIS, 1);
-        return new FeedConsumer(FeedConsumer.all(nodes.cluster, isStrong), fault);
+        return new FeedConsumer(
+                FeedConsumer.wholeBucketFilter(cluster.simulation, isStrong), fault);
     }
 
     private boolean poll(FeedConsumer consumer, int index, int limit) {
-        Node node = nodes.node(index);
-        return consumer.take(
+        Node node = cluster.node(index);
+        return consumer.applyAndCheckCaughtUp(
                 node,
-                nodes.ask(listener ->
+                cluster.sendAndAwait(listener ->
                         node.feeds().changes(consumer.request(node, limit, 0), listener::accept)));
     }
 
     /** Asks another node for each page. */
     private void catchUp(FeedConsumer consumer, int limit) {
-        for (int pages = 0; !poll(consumer, turn++ % 4, limit); pages++) {
+        for (int pages = 0; !poll(consumer, nextNode++ % 4, limit); pages++) {
             assertThat(pages).as("pages").isLessThan(200);
-            nodes.pass(20);
+            cluster.advanceMillis(20);
         }
     }
 
-    private void assertCopy(FeedConsumer consumer, String... names) {
+    private void catchUpAndAssertValues(FeedConsumer consumer, String... names) {
         catchUp(consumer, 100);
-        assertThat(consumer.copy.getOrDefault(KEY, List.of()))
+        assertThat(consumer.bucketCopy.getOrDefault(KEY, List.of()))
                 .as("the feed's copy")
                 .containsExactly(names);
     }
 
     private NodeId id(int node) {
-        return nodes.machines.get(node).id();
+        return cluster.machines.get(node).id();
     }
 
     private static Content value(String name) {
-        return NamedValues.named(name, 0);
+        return NamedValues.create(name, 0);
     }
 
     private void writeMany(int keys) {
@@ -157,47 +163,47 @@ class FeedTest {
                             value("v" + i),
                             null,
                             3,
-                            ReplicaCount.Word.ALL,
+                            ReplicaCount.Symbolic.ALL,
                             Quorum.Kind.STRICT,
                             TIMEOUT_NANOS);
             assertThat(
-                            nodes.ask(listener ->
-                                    nodes.node(0).ordinaryKeys().put(put, listener::accept)))
+                            cluster.sendAndAwait(listener ->
+                                    cluster.node(0).ordinaryKeys().put(put, listener::accept)))
                     .isInstanceOf(WriteOutcome.Written.class);
         }
     }
 
     /** Returns an action that restores the node's directory to its present state. */
-    private Runnable copyOf(int node) {
-        Machine machine = nodes.machines.get(node);
-        List<SimulatedDisk> disks = machine.disks().copies();
-        byte[] lives = machine.lives().found();
+    private Runnable backUp(int node) {
+        Machine machine = cluster.machines.get(node);
+        List<SimulatedDisk> disks = machine.disks().copyAll();
+        byte[] runHistory = machine.runHistoryDisk().read();
         return () -> {
             machine.crash();
-            machine.putBack(disks, lives);
-            machine.copyFiles();
+            machine.restore(disks, runHistory);
+            machine.changeFileIdentity();
             machine.start();
-            nodes.pass(8_000);
+            cluster.advanceMillis(8_000);
         };
     }
 
     @Test
     void aConsumerThatChangesNodesAfterEachPageGetsEachKeyOnce() {
         writeMany(40);
-        FeedConsumer consumer = consumer(false);
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
         catchUp(consumer, 3);
-        assertThat(consumer.copy).as("the feed's copy").hasSize(40);
-        assertThat(consumer.events).as("the feed's events").isEqualTo(40);
+        assertThat(consumer.bucketCopy).as("the feed's copy").hasSize(40);
+        assertThat(consumer.eventCount).as("the feed's events").isEqualTo(40);
     }
 
     @Test
-    void partsAndPrefixesDivideTheKeysAndNowSkipsThePast() {
-        FeedConsumer late = consumer(false);
+    void feedFiltersByPartitionAndPrefixAndCanStartFromNow() {
+        FeedConsumer lateConsumer = enableFeedAndCreateConsumer(false);
         writeMany(20);
-        int partitions = nodes.cluster.partitioner().partitions();
+        int partitions = cluster.simulation.partitioner().partitions();
         List<Key> keys = new ArrayList<>();
         for (int part = 0; part < 2; part++) {
-            FeedConsumer half =
+            FeedConsumer halfConsumer =
                     new FeedConsumer(
                             new ChangeFilter(
                                     KEY.bucket(),
@@ -206,128 +212,130 @@ class FeedTest {
                                     part * partitions / 2,
                                     (part + 1) * partitions / 2),
                             fault);
-            catchUp(half, 100);
-            keys.addAll(half.copy.keySet());
+            catchUp(halfConsumer, 100);
+            keys.addAll(halfConsumer.bucketCopy.keySet());
         }
         assertThat(keys).hasSize(11).doesNotHaveDuplicates();
-        late.skipsPast = true;
-        catchUp(late, 100);
-        nodes.put(0, value("new"), null, 3);
-        assertCopy(late, "new");
-        assertThat(late.events).isOne();
+        lateConsumer.startsFromNow = true;
+        catchUp(lateConsumer, 100);
+        cluster.put(0, value("new"), null, 3);
+        catchUpAndAssertValues(lateConsumer, "new");
+        assertThat(lateConsumer.eventCount).isOne();
     }
 
     @Test
-    void aWriteIsListedWithoutItsCoordinator() {
-        FeedConsumer consumer = consumer(false);
-        nodes.put(0, value("v"), null, 3);
-        wires.loses =
+    void writeIsDeliveredWhenItsCoordinatorDoesNotRespond() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        cluster.put(0, value("v"), null, 3);
+        interceptor.dropFilter =
                 (from, _, message) -> from.equals(id(0)) && message instanceof PeerReply.ChangePage;
-        assertCopy(consumer, "v");
+        catchUpAndAssertValues(consumer, "v");
     }
 
     @Test
-    void aReplicaThatMissedAWriteDoesNotHideIt() {
-        FeedConsumer consumer = consumer(false);
-        CausalContext seen = nodes.put(0, value("old"), null, 3);
-        assertCopy(consumer, "old");
-        wires.loses =
+    void writeIsDeliveredEvenIfOneReplicaMissedIt() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        CausalContext context = cluster.put(0, value("old"), null, 3);
+        catchUpAndAssertValues(consumer, "old");
+        interceptor.dropFilter =
                 (_, to, message) -> to.equals(id(2)) && message instanceof WriteRequest.Replicate;
-        nodes.put(0, value("new"), seen, 2);
-        assertCopy(consumer, "new");
+        cluster.put(0, value("new"), context, 2);
+        catchUpAndAssertValues(consumer, "new");
     }
 
     @Test
-    void aWriteOnOneReplicaHoldsUpItsShardUntilItCanBeRead() {
-        FeedConsumer consumer = consumer(false);
-        wires.loses =
+    void feedDoesNotCatchUpUntilWriteOnOneReplicaIsReadable() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        interceptor.dropFilter =
                 (from, _, message) ->
                         from.equals(id(0))
                                 && (message instanceof WriteRequest.Replicate
                                         || message instanceof PeerReply.ReadReply);
-        nodes.put(0, value("v"), null, 1);
+        cluster.put(0, value("v"), null, 1);
         assertThat(poll(consumer, 3, 100)).as("the feed has caught up").isFalse();
-        wires.loses = (_, _, _) -> false;
-        assertCopy(consumer, "v");
+        interceptor.dropFilter = (_, _, _) -> false;
+        catchUpAndAssertValues(consumer, "v");
     }
 
     @Test
-    void aVoteThatIsChosenLaterIsNotMissed() {
-        FeedConsumer consumer = consumer(true);
-        nodes.putStrong(0, value("old"));
-        nodes.pass(100);
-        assertCopy(consumer, "old");
+    void strongWriteChosenAfterItsRowWasScannedIsDelivered() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(true);
+        cluster.putStrong(0, value("old"));
+        cluster.advanceMillis(100);
+        catchUpAndAssertValues(consumer, "old");
         List<Runnable> delayed = new ArrayList<>();
-        wires.loses =
+        interceptor.dropFilter =
                 (from, to, message) ->
                         from.equals(id(0))
-                                && message instanceof RegisterRequest.Ask ask
-                                && ask.request() instanceof AcceptorRequest.Accept
+                                && message instanceof RegisterRequest.AcceptorCall request
+                                && request.request() instanceof AcceptorRequest.Accept
                                 && delayed.add(() ->
-                                        Objects.requireNonNull(nodes.cluster.machine(to).process())
+                                        Objects.requireNonNull(
+                                                        cluster.simulation.machine(to).process())
                                                 .node()
                                                 .peerListener()
-                                                .received(from, message));
-        nodes.node(0)
+                                                .onMessage(from, message));
+        cluster.node(0)
                 .strongKeys()
-                .strong(
+                .execute(
                         new StrongRequest(
                                 KEY,
                                 new StrongRequest.Change(Condition.Always.ALWAYS, value("new")),
                                 null,
                                 TIMEOUT_NANOS),
                         _ -> {});
-        nodes.pass(30);
-        Node other = nodes.node(1);
+        cluster.advanceMillis(30);
+        Node other = cluster.node(1);
         var _ =
                 other.feeds()
                         .changes(
                                 consumer.request(other, 100, 0),
-                                outcome -> consumer.take(other, outcome));
-        nodes.pass(150);
-        wires.loses = (_, _, _) -> false;
+                                outcome -> consumer.applyAndCheckCaughtUp(other, outcome));
+        cluster.advanceMillis(150);
+        interceptor.dropFilter = (_, _, _) -> false;
         delayed.forEach(Runnable::run);
-        nodes.pass(3_000);
-        assertCopy(consumer, "new");
+        cluster.advanceMillis(3_000);
+        catchUpAndAssertValues(consumer, "new");
     }
 
     @Test
-    void aRestoredDirectoryIsReadFromWhereItsRunEnded() {
-        FeedConsumer consumer = consumer(false);
-        CausalContext seen = nodes.put(0, value("first"), null, 3);
-        readAfter(copyOf(0), consumer, seen);
+    void restoredShardIsRescannedFromThePositionOfItsBackup() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        CausalContext context = cluster.put(0, value("first"), null, 3);
+        assertWriteAfterRestoreIsDelivered(backUp(0), consumer, context);
     }
 
     @Test
-    void aDirectoryFromBeforeTheRunIsReadFromItsStart() {
-        FeedConsumer consumer = consumer(false);
-        readAfter(copyOf(0), consumer, CausalContext.EMPTY);
+    void shardRestoredToBeforeItsFirstChangeIsRescannedFromStart() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        assertWriteAfterRestoreIsDelivered(backUp(0), consumer, CausalContext.EMPTY);
     }
 
-    private void readAfter(Runnable restore, FeedConsumer consumer, CausalContext first) {
-        CausalContext seen = first;
+    private void assertWriteAfterRestoreIsDelivered(
+            Runnable restore, FeedConsumer consumer, CausalContext initialContext) {
+        CausalContext context = initialContext;
         for (int i = 0; i < 10; i++) {
-            seen = nodes.put(0, value("v" + i), seen, 3);
+            context = cluster.put(0, value("v" + i), context, 3);
         }
-        assertCopy(consumer, "v9");
+        catchUpAndAssertValues(consumer, "v9");
         restore.run();
-        nodes.repair();
-        wires.loses =
+        cluster.repair();
+        interceptor.dropFilter =
                 (from, _, message) ->
                         from.equals(id(0)) && message instanceof WriteRequest.Replicate;
-        nodes.put(0, value("last"), seen, 1);
-        wires.loses = (_, _, _) -> false;
-        assertCopy(consumer, "last");
+        cluster.put(0, value("last"), context, 1);
+        interceptor.dropFilter = (_, _, _) -> false;
+        catchUpAndAssertValues(consumer, "last");
     }
 
     @Test
-    void nobodyCatchesUpWithoutAReplicaOfEachMajority() {
-        FeedConsumer consumer = consumer(false);
-        Runnable restore = copyOf(0);
-        wires.loses =
+    void feedDoesNotCatchUpWhileMostReplicasAreSilentOrIncomplete() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        Runnable restore = backUp(0);
+        interceptor.dropFilter =
                 (_, to, message) -> to.equals(id(2)) && message instanceof WriteRequest.Replicate;
-        nodes.put(0, value("v"), null, 2);
-        wires.loses =
+        cluster.put(0, value("v"), null, 2);
+        interceptor.dropFilter =
                 (from, _, message) ->
                         from.equals(id(1))
                                 && (message instanceof PeerReply.ChangePage
@@ -336,85 +344,92 @@ class FeedTest {
         restore.run();
         poll(consumer, 3, 100);
         assertThat(poll(consumer, 3, 100)).as("the feed has caught up").isFalse();
-        wires.loses = (_, _, _) -> false;
-        assertCopy(consumer, "v");
+        interceptor.dropFilter = (_, _, _) -> false;
+        catchUpAndAssertValues(consumer, "v");
     }
 
     @Test
     void aNodeInAnOlderEpochDoesNotCatchUp() {
-        FeedConsumer consumer = consumer(false);
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
         catchUp(consumer, 100);
-        wires.loses = (_, to, message) -> to.equals(id(3)) && message instanceof ConsensusMessage;
-        Command next =
+        interceptor.dropFilter =
+                (_, to, message) -> to.equals(id(3)) && message instanceof ConsensusMessage;
+        Command advanceEpoch =
                 new Command.SetLease(
-                        2 * nodes.node(0).agreed().lease().heldNanos(), nodes.node(0).adopted());
-        nodes.ask(listener -> nodes.node(0).propose(next, TIMEOUT_NANOS, listener::accept));
-        nodes.pass(50);
-        assertThat(nodes.node(3).adopted()).isLessThan(nodes.node(0).adopted());
+                        2 * cluster.node(0).metadata().lease().durationNanos(),
+                        cluster.node(0).adoptedEpoch());
+        cluster.sendAndAwait(
+                listener -> cluster.node(0).propose(advanceEpoch, TIMEOUT_NANOS, listener::accept));
+        cluster.advanceMillis(50);
+        assertThat(cluster.node(3).adoptedEpoch()).isLessThan(cluster.node(0).adoptedEpoch());
         assertThat(poll(consumer, 3, 100)).as("the feed has caught up").isFalse();
     }
 
     @Test
-    void eventsDoNotGoBackWhenTheOnlyReplicaOfAWriteIsLost() {
-        FeedConsumer consumer = consumer(false);
-        CausalContext seen = nodes.put(0, value("old"), null, 3);
-        assertCopy(consumer, "old");
-        wires.loses = (_, _, message) -> message instanceof WriteRequest.Replicate;
-        nodes.put(0, value("new"), seen, 1);
+    void oldValueDoesNotReappearWhenTheOnlyReplicaOfAWriteIsLost() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        CausalContext context = cluster.put(0, value("old"), null, 3);
+        catchUpAndAssertValues(consumer, "old");
+        interceptor.dropFilter = (_, _, message) -> message instanceof WriteRequest.Replicate;
+        cluster.put(0, value("new"), context, 1);
         poll(consumer, 3, 100);
-        nodes.machines.get(0).crash();
-        wires.loses = (_, _, _) -> false;
-        nodes.put(1, value("other"), null, 2);
+        cluster.machines.get(0).crash();
+        interceptor.dropFilter = (_, _, _) -> false;
+        cluster.put(1, value("other"), null, 2);
         poll(consumer, 3, 100);
-        assertThat(consumer.copy.get(KEY)).contains("other");
-        assertThat(consumer.returned).as("the feed's returned values").isEmpty();
+        assertThat(consumer.bucketCopy.get(KEY)).contains("other");
+        assertThat(consumer.resurrected).as("the feed's returned values").isEmpty();
     }
 
-    private void repairFor(int seconds, Runnable meanwhile) {
+    private void repairFor(int seconds, Runnable afterEachRound) {
         for (int i = 0; i < seconds / 10; i++) {
-            nodes.repair();
-            meanwhile.run();
+            cluster.repair();
+            afterEachRound.run();
         }
     }
 
     @Test
-    void tombstonesStayForTheFeedWithoutRepeatedSweeps() {
-        FeedConsumer ordinary = consumer(false);
-        FeedConsumer strong = consumer(true);
-        CausalContext seen = nodes.put(0, value("v"), null, 3);
-        nodes.putStrong(0, value("s"));
-        assertCopy(ordinary, "v");
-        assertCopy(strong, "s");
-        nodes.put(0, Tombstone.TOMBSTONE, seen, 3);
-        nodes.strong(0, new StrongRequest.Change(Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
+    void tombstonesAreRetainedForFeedWithoutRepeatedScans() {
+        FeedConsumer ordinary = enableFeedAndCreateConsumer(false);
+        FeedConsumer strong = enableFeedAndCreateConsumer(true);
+        CausalContext context = cluster.put(0, value("v"), null, 3);
+        cluster.putStrong(0, value("s"));
+        catchUpAndAssertValues(ordinary, "v");
+        catchUpAndAssertValues(strong, "s");
+        cluster.put(0, Tombstone.TOMBSTONE, context, 3);
+        cluster.executeStrong(
+                0, new StrongRequest.Change(Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
         repairFor(20, () -> {});
-        int scans = wires.cellScans;
+        int scans = interceptor.registerScans;
         repairFor(150, () -> {});
-        assertThat(wires.cellScans).isEqualTo(scans);
-        assertCopy(ordinary);
-        assertCopy(strong);
+        assertThat(interceptor.registerScans).isEqualTo(scans);
+        catchUpAndAssertValues(ordinary);
+        catchUpAndAssertValues(strong);
         assertThat(ordinary.restarts + strong.restarts).isZero();
         repairFor(120, () -> {});
-        assertThat(nodes.rows(ShardTable.RECORDS) + nodes.rows(ShardTable.CELL_LISTING)).isZero();
+        assertThat(
+                        cluster.rowCount(ShardTable.RECORDS)
+                                + cluster.rowCount(ShardTable.REGISTER_LISTING))
+                .isZero();
     }
 
     @Test
     void aConsumerThatCannotCatchUpInTimeMustStartAgain() {
-        FeedConsumer consumer = consumer(false);
-        CausalContext seen = nodes.put(0, value("v"), null, 3);
-        assertCopy(consumer, "v");
-        nodes.put(0, Tombstone.TOMBSTONE, seen, 3);
-        wires.loses = (_, _, message) -> message instanceof PeerReply.ChangePage;
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        CausalContext context = cluster.put(0, value("v"), null, 3);
+        catchUpAndAssertValues(consumer, "v");
+        cluster.put(0, Tombstone.TOMBSTONE, context, 3);
+        interceptor.dropFilter = (_, _, message) -> message instanceof PeerReply.ChangePage;
         repairFor(260, () -> poll(consumer, 3, 100));
-        wires.loses = (_, _, _) -> false;
-        assertCopy(consumer);
+        interceptor.dropFilter = (_, _, _) -> false;
+        catchUpAndAssertValues(consumer);
     }
 
     @Test
-    void cursorsSurviveOtherPropertiesButNoOtherRetentionAndTheIndexGoesWithTheFeed() {
+    void onlyRetentionChangeInvalidatesCursorsAndDisablingFeedDropsIndex() {
         writeMany(5);
-        assertThat(nodes.rows(ShardTable.CHANGES) + wires.feedMessages).isZero();
-        FeedConsumer consumer = consumer(false);
+        assertThat(cluster.rowCount(ShardTable.CHANGES) + interceptor.feedMessages).isZero();
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
         catchUp(consumer, 100);
         setFeed(RETENTION_MILLIS, 2);
         catchUp(consumer, 100);
@@ -422,49 +437,49 @@ class FeedTest {
         setFeed(2 * RETENTION_MILLIS, 3);
         catchUp(consumer, 100);
         assertThat(consumer.restarts).isOne();
-        assertThat(consumer.copy).hasSize(5);
+        assertThat(consumer.bucketCopy).hasSize(5);
         setFeed(0, 0);
-        nodes.pass(5_000);
-        Node node = nodes.node(3);
+        cluster.advanceMillis(5_000);
+        Node node = cluster.node(3);
         assertThat(
-                        nodes.ask(listener ->
+                        cluster.sendAndAwait(listener ->
                                 node.feeds()
                                         .changes(consumer.request(node, 1, 0), listener::accept)))
                 .isEqualTo(FeedOutcome.Rejection.NO_FEED);
-        assertThat(nodes.rows(ShardTable.CHANGES))
+        assertThat(cluster.rowCount(ShardTable.CHANGES))
                 .as("only the runs")
-                .isLessThanOrEqualTo(nodes.machines.stream().mapToInt(Machine::shards).sum());
+                .isLessThanOrEqualTo(cluster.machines.stream().mapToInt(Machine::shardCount).sum());
     }
 
     @Test
     void waitingConsumersAndWatchersAreWokenByAWriteAndSendNothingMeanwhile() {
-        FeedConsumer consumer = consumer(false);
-        Node node = nodes.node(3);
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        Node node = cluster.node(3);
         int[] signals = {0};
         var _ = node.feeds().watch(KEY, false, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
-        nodes.pass(500);
-        int sent = wires.feedMessages;
+        cluster.advanceMillis(500);
+        int sent = interceptor.feedMessages;
         signals[0] = 0;
-        nodes.pass(20_000);
-        assertThat(wires.feedMessages + signals[0]).isEqualTo(sent);
+        cluster.advanceMillis(20_000);
+        assertThat(interceptor.feedMessages + signals[0]).isEqualTo(sent);
         var _ =
                 node.feeds()
                         .changes(
                                 consumer.request(node, 100, 30_000),
-                                outcome -> consumer.take(node, outcome));
-        nodes.pass(6_000);
-        nodes.put(0, value("v"), null, 3);
-        nodes.pass(100);
+                                outcome -> consumer.applyAndCheckCaughtUp(node, outcome));
+        cluster.advanceMillis(6_000);
+        cluster.put(0, value("v"), null, 3);
+        cluster.advanceMillis(100);
         assertThat(signals[0]).isEqualTo(3);
-        assertThat(consumer.copy).containsOnlyKeys(KEY);
+        assertThat(consumer.bucketCopy).containsOnlyKeys(KEY);
     }
 
     @Test
     void aWatchSignalsOnlyForReplicasThatDifferFromWhatWasRead() {
         int[] signals = {0, 0};
-        nodes.pass(500);
+        cluster.advanceMillis(500);
         var _ =
-                nodes.node(3)
+                cluster.node(3)
                         .feeds()
                         .watch(
                                 KEY,
@@ -472,12 +487,12 @@ class FeedTest {
                                 Stamp.NONE,
                                 50_000 * Scenario.MILLIS,
                                 () -> signals[0]++);
-        nodes.pass(500);
+        cluster.advanceMillis(500);
         assertThat(signals[0]).isZero();
 
-        nodes.put(0, value("v"), null, 3);
+        cluster.put(0, value("v"), null, 3);
         var _ =
-                nodes.node(3)
+                cluster.node(3)
                         .feeds()
                         .watch(
                                 KEY,
@@ -485,7 +500,7 @@ class FeedTest {
                                 Stamp.NONE,
                                 50_000 * Scenario.MILLIS,
                                 () -> signals[1]++);
-        nodes.pass(500);
+        cluster.advanceMillis(500);
 
         assertThat(signals).containsExactly(3, 3);
     }
@@ -494,71 +509,73 @@ class FeedTest {
     private Runnable openTransaction(List<Object> outcomes) {
         List<Runnable> delayed = new ArrayList<>();
         Set<Long> intents = new HashSet<>();
-        wires.loses =
+        interceptor.dropFilter =
                 (from, _, message) -> {
                     if (message instanceof RegisterRequest.Propose step && from.equals(id(3))) {
-                        if (step.action() instanceof StrongRequest.Intend) {
+                        if (step.action() instanceof StrongRequest.PlaceIntent) {
                             intents.add(step.id());
                         }
-                        return step.action() instanceof StrongRequest.Resolve;
+                        return step.action() instanceof StrongRequest.ResolveIntent;
                     }
                     return message instanceof RegisterReply.ProposeReply reply
                             && intents.contains(reply.id())
                             && delayed.add(
-                                    () -> nodes.node(3).peerListener().received(from, message));
+                                    () -> cluster.node(3).peerListener().onMessage(from, message));
                 };
         TransactionRequest.Part part =
                 new TransactionRequest.Part(KEY, Condition.Always.ALWAYS, value("new"));
-        nodes.node(3)
+        cluster.node(3)
                 .strongKeys()
                 .transact(
                         new TransactionRequest("t", List.of(part), null, TIMEOUT_NANOS),
                         outcomes::add);
-        nodes.pass(200);
+        cluster.advanceMillis(200);
         assertThat(delayed).hasSize(1);
         return delayed.getFirst();
     }
 
     @Test
     void aTransactionThatCommitsAfterItsIntentWasReadReachesFeedsAndWatches() {
-        FeedConsumer consumer = consumer(true);
+        FeedConsumer consumer = enableFeedAndCreateConsumer(true);
         List<Object> outcomes = new ArrayList<>();
         Runnable commit = openTransaction(outcomes);
-        Node node = nodes.node(1);
+        Node node = cluster.node(1);
         int[] signals = {0};
         var _ = node.feeds().watch(KEY, true, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
         var _ =
                 node.feeds()
-                        .changes(consumer.request(node, 100, 0), page -> consumer.take(node, page));
-        nodes.pass(200);
+                        .changes(
+                                consumer.request(node, 100, 0),
+                                page -> consumer.applyAndCheckCaughtUp(node, page));
+        cluster.advanceMillis(200);
         signals[0] = 0;
         commit.run();
-        nodes.pass(200);
+        cluster.advanceMillis(200);
         assertThat(outcomes).singleElement().isInstanceOf(TransactionOutcome.Committed.class);
-        assertCopy(consumer, "new");
+        catchUpAndAssertValues(consumer, "new");
 
-        nodes.machines.get(3).crash();
-        nodes.pass(TransactionCleanup.LEFT_MILLIS + 2_000);
+        cluster.machines.get(3).crash();
+        cluster.advanceMillis(TransactionCleanup.ABANDONED_AFTER_MILLIS + 2_000);
         assertThat(signals[0]).isPositive();
     }
 
     @Test
-    void noCaughtUpPageLacksACommittedTransactionHoweverItsStepsAreDelayed() {
-        FeedConsumer consumer = consumer(true);
+    void caughtUpConsumerHasEveryCommittedTransactionDespiteDelays() {
+        FeedConsumer consumer = enableFeedAndCreateConsumer(true);
         SplittableRandom random = new SplittableRandom(1);
-        wires.loses =
+        interceptor.dropFilter =
                 (from, to, message) -> {
                     if (!(message instanceof RegisterRequest.Propose)) {
                         return false;
                     }
                     Node receiver =
-                            Objects.requireNonNull(nodes.cluster.machine(to).process()).node();
-                    nodes.cluster
-                            .schedule()
+                            Objects.requireNonNull(cluster.simulation.machine(to).process()).node();
+                    cluster.simulation
+                            .scheduler()
                             .after(
                                     random.nextLong(100 * Scenario.MILLIS),
                                     "a slow step",
-                                    () -> receiver.peerListener().received(from, message));
+                                    () -> receiver.peerListener().onMessage(from, message));
                     return true;
                 };
         for (int i = 0; i < 12; i++) {
@@ -571,7 +588,7 @@ class FeedTest {
                                             key, Condition.Always.ALWAYS, value(name)))
                             .toList();
             List<Object> outcomes = new ArrayList<>();
-            nodes.node(i % 4)
+            cluster.node(i % 4)
                     .strongKeys()
                     .transact(
                             new TransactionRequest(name, parts, null, TIMEOUT_NANOS),
@@ -581,61 +598,64 @@ class FeedTest {
             }
             assertThat(outcomes).singleElement().isInstanceOf(TransactionOutcome.Committed.class);
             catchUp(consumer, 100);
-            assertThat(consumer.copy.values()).hasSize(3).containsOnly(List.of(name));
+            assertThat(consumer.bucketCopy.values()).hasSize(3).containsOnly(List.of(name));
         }
-        assertThat(consumer.returned).isEmpty();
+        assertThat(consumer.resurrected).isEmpty();
     }
 
     @Test
     void aTransactionWhoseCoordinatorDiedDoesNotHoldUpTheFeed() {
-        FeedConsumer consumer = consumer(true);
-        nodes.putStrong(0, value("old"));
+        FeedConsumer consumer = enableFeedAndCreateConsumer(true);
+        cluster.putStrong(0, value("old"));
         var _ = openTransaction(new ArrayList<>());
-        nodes.machines.get(3).crash();
-        nodes.pass(200);
+        cluster.machines.get(3).crash();
+        cluster.advanceMillis(200);
         assertThat(poll(consumer, 1, 100)).isTrue();
-        assertThat(consumer.copy.get(KEY)).containsExactly("old");
+        assertThat(consumer.bucketCopy.get(KEY)).containsExactly("old");
     }
 
     @Test
     void aCancelledWatchLeavesNothingWaitingAtTheReplicas() {
         Runnable cancel =
-                nodes.node(3)
+                cluster.node(3)
                         .feeds()
                         .watch(KEY, false, Stamp.NONE, 50_000 * Scenario.MILLIS, () -> {});
-        nodes.pass(100);
+        cluster.advanceMillis(100);
         cancel.run();
-        nodes.pass(100);
+        cluster.advanceMillis(100);
         List<NodeId> woken = new ArrayList<>();
-        wires.loses = (from, _, message) -> message instanceof PeerReply.Stamped && woken.add(from);
-        nodes.put(0, value("v"), null, 3);
-        nodes.pass(100);
+        interceptor.dropFilter =
+                (from, _, message) -> message instanceof PeerReply.StampsReply && woken.add(from);
+        cluster.put(0, value("v"), null, 3);
+        cluster.advanceMillis(100);
         assertThat(woken).isEmpty();
     }
 
     @Test
-    void aLongerRetentionKeepsValidCursorsButRevivesNoExpiredOne() {
+    void longerRetentionKeepsValidCursorsAndStillRejectsExpiredOnes() {
         setFeed(5_000, 1);
-        FeedConsumer expired = new FeedConsumer(FeedConsumer.all(nodes.cluster, false), fault);
-        FeedConsumer away = new FeedConsumer(expired.filter, fault);
+        FeedConsumer expired =
+                new FeedConsumer(FeedConsumer.wholeBucketFilter(cluster.simulation, false), fault);
+        FeedConsumer stillValid = new FeedConsumer(expired.filter, fault);
         catchUp(expired, 100);
-        nodes.pass(6_000);
-        catchUp(away, 100);
-        Node node = nodes.node(0);
-        Command upgrade = new Command.Upgrade(ClusterVersion.V0_4, node.adopted());
-        nodes.ask(listener -> node.propose(upgrade, TIMEOUT_NANOS, listener::accept));
+        cluster.advanceMillis(6_000);
+        catchUp(stillValid, 100);
+        Node node = cluster.node(0);
+        Command upgrade = new Command.Upgrade(ClusterVersion.V0_4, node.adoptedEpoch());
+        cluster.sendAndAwait(listener -> node.propose(upgrade, TIMEOUT_NANOS, listener::accept));
         for (long millis : List.of(60_000L, 60_000L, 90_000L)) {
-            Command raise =
+            Command extendRetention =
                     new Command.SetBucket(
                             KEY.bucket(),
                             BucketProperties.DEFAULT.withFeed(millis, 3),
                             false,
                             node.clusterMillis());
-            nodes.ask(listener -> node.propose(raise, TIMEOUT_NANOS, listener::accept));
+            cluster.sendAndAwait(
+                    listener -> node.propose(extendRetention, TIMEOUT_NANOS, listener::accept));
         }
-        nodes.pass(6_000);
-        catchUp(away, 100);
+        cluster.advanceMillis(6_000);
+        catchUp(stillValid, 100);
         catchUp(expired, 100);
-        assertThat(List.of(away.restarts, expired.restarts)).containsExactly(0, 1);
+        assertThat(List.of(stillValid.restarts, expired.restarts)).containsExactly(0, 1);
     }
 }

@@ -7,7 +7,7 @@ import coterie.ring.NodeId;
 import coterie.simulator.cluster.Scenario.RepairConfig;
 import coterie.storage.PendingRepair;
 import coterie.storage.RecordLookup;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.version.Siblings;
@@ -17,96 +17,96 @@ import org.junit.jupiter.api.Test;
 class HandoffTest {
 
     private static final NodeId N3 = new NodeId("n3");
-    private static final int POOR_HINTS = 12;
-    private static final long POOR_BUDGET_BYTES = 100;
+    private static final int HINT_COUNT = 12;
+    private static final long SMALL_BUDGET_BYTES = 100;
     private static final long FOUR_HOURS_MILLIS = 4 * 3_600_000L;
 
     @Test
-    void aFallbackThatDiesWithItsHintsDeliversThemWhenItIsBack() {
+    void crashedFallbackDeliversItsHintsAfterRestart() {
         ClusterTranscript cluster = new ClusterTranscript(4);
         cluster.crash("n3");
-        cluster.rest();
+        cluster.settle();
         cluster.sloppyWrite("n1", "a", 3, 3);
-        cluster.pass(100);
+        cluster.advanceMillis(100);
         cluster.crash("n4");
         cluster.start("n3");
-        cluster.rest();
-        assertThat(cluster.durably("n3")).isEqualTo(RecordLookup.Missing.MISSING);
+        cluster.settle();
+        assertThat(cluster.durableRecord("n3")).isEqualTo(RecordLookup.Missing.MISSING);
 
         cluster.start("n4");
-        cluster.rest();
+        cluster.settle();
 
-        assertThat(cluster.durably("n3").siblings().values()).hasSize(1);
-        assertThat(cluster.machine("n4").disks().hints()).isZero();
+        assertThat(cluster.durableRecord("n3").siblings().values()).hasSize(1);
+        assertThat(cluster.machine("n4").disks().hintCount()).isZero();
         assertThat(cluster.violations()).isEmpty();
     }
 
     @Test
-    void aHintBeyondItsBoundInBytesIsOwedAndPaidByAComparison() {
-        RepairConfig tiny =
+    void hintOverSizeLimitIsReplacedByAntiEntropyRepair() {
+        RepairConfig tinyHintLimit =
                 new RepairConfig(HintSettings.DEFAULT, 1, RepairConfig.ROUNDS_ON_DEMAND, 0);
-        ClusterTranscript cluster = new ClusterTranscript(Scenario.staged(3, tiny));
-        cluster.rest();
+        ClusterTranscript cluster = new ClusterTranscript(Scenario.forTranscript(3, tinyHintLimit));
+        cluster.settle();
         cluster.crash("n3");
-        cluster.rest();
+        cluster.settle();
 
         cluster.write("n1", "a", 3, 2);
-        cluster.pass(100);
+        cluster.advanceMillis(100);
 
-        assertThat(cluster.machine("n1").disks().hints()).isZero();
-        assertThat(owes(cluster, "n1")).isTrue();
+        assertThat(cluster.machine("n1").disks().hintCount()).isZero();
+        assertThat(hasPendingRepairForN3(cluster, "n1")).isTrue();
 
         cluster.start("n3");
-        cluster.pass(30_000);
+        cluster.advanceMillis(30_000);
 
-        assertThat(owes(cluster, "n1")).isFalse();
-        assertThat(cluster.durably("n3").siblings().values()).hasSize(1);
+        assertThat(hasPendingRepairForN3(cluster, "n1")).isFalse();
+        assertThat(cluster.durableRecord("n3").siblings().values()).hasSize(1);
         assertThat(cluster.violations()).isEmpty();
     }
 
     @Test
-    void aHintThatNobodyMayCountOnIsOwedWhenItHasGrownTooOld() {
+    void expiredHintOutsideWriteQuorumLeavesPendingRepair() {
         ClusterTranscript cluster = new ClusterTranscript(3);
-        cluster.rest();
+        cluster.settle();
         cluster.crash("n3");
-        cluster.rest();
+        cluster.settle();
         cluster.write("n1", "a", 3, 2);
-        cluster.pass(100);
-        assertThat(cluster.machine("n1").disks().hints()).isEqualTo(1);
+        cluster.advanceMillis(100);
+        assertThat(cluster.machine("n1").disks().hintCount()).isEqualTo(1);
 
         cluster.machine("n1").setClockSkewMillis(FOUR_HOURS_MILLIS);
-        cluster.rest();
+        cluster.settle();
 
-        assertThat(cluster.machine("n1").disks().hints()).isZero();
-        assertThat(owes(cluster, "n1")).isTrue();
+        assertThat(cluster.machine("n1").disks().hintCount()).isZero();
+        assertThat(hasPendingRepairForN3(cluster, "n1")).isTrue();
         assertThat(cluster.violations()).isEmpty();
     }
 
     @Test
-    void hintsThatAreGivenUpAreChargedLikeThoseThatAreBrought() {
-        RepairConfig poor =
+    void discardingExpiredHintsUsesTheRepairBudget() {
+        RepairConfig smallBudget =
                 new RepairConfig(
                         HintSettings.DEFAULT,
                         1L << 20,
                         RepairConfig.ROUNDS_ON_DEMAND,
-                        POOR_BUDGET_BYTES);
-        ClusterTranscript cluster = new ClusterTranscript(Scenario.staged(3, poor));
-        cluster.rest();
+                        SMALL_BUDGET_BYTES);
+        ClusterTranscript cluster = new ClusterTranscript(Scenario.forTranscript(3, smallBudget));
+        cluster.settle();
         cluster.crash("n3");
-        cluster.rest();
-        for (int key = 0; key < POOR_HINTS; key++) {
-            cluster.turnTo(key);
+        cluster.settle();
+        for (int key = 0; key < HINT_COUNT; key++) {
+            cluster.selectKey(key);
             cluster.write("n1", "a", 3, 2);
         }
-        cluster.pass(100);
-        assertThat(cluster.machine("n1").disks().hints()).isEqualTo(POOR_HINTS);
+        cluster.advanceMillis(100);
+        assertThat(cluster.machine("n1").disks().hintCount()).isEqualTo(HINT_COUNT);
 
         cluster.machine("n1").setClockSkewMillis(FOUR_HOURS_MILLIS);
-        cluster.rest();
-        assertThat(cluster.machine("n1").disks().hints()).isBetween(1, POOR_HINTS - 1);
-        cluster.pass(60_000);
+        cluster.settle();
+        assertThat(cluster.machine("n1").disks().hintCount()).isBetween(1, HINT_COUNT - 1);
+        cluster.advanceMillis(60_000);
 
-        assertThat(cluster.machine("n1").disks().hints()).isZero();
+        assertThat(cluster.machine("n1").disks().hintCount()).isZero();
         assertThat(cluster.violations()).isEmpty();
     }
 
@@ -116,56 +116,56 @@ class HandoffTest {
      * the last line of defence is that an expired hint goes nowhere.
      */
     @Test
-    void anExpiredHintOfAValueWhoseTombstoneWasCollectedIsDiscarded() {
+    void expiredHintOfPurgedValueIsDiscarded() {
         ClusterTranscript cluster = new ClusterTranscript(4);
-        cluster.rest();
+        cluster.settle();
         cluster.write("n1", "old", 3, 3);
-        cluster.rest();
-        Siblings old = cluster.durably("n1").siblings();
+        cluster.settle();
+        Siblings oldSiblings = cluster.durableRecord("n1").siblings();
         cluster.delete("n1", 3, 3);
-        cluster.rest();
+        cluster.settle();
         for (String node : new String[] {"n1", "n2", "n3", "n4"}) {
-            cluster.compare(node);
-            cluster.rest();
+            cluster.startRepairRound(node);
+            cluster.settle();
         }
-        cluster.pass(120_000);
-        assertThat(cluster.durably("n1")).isEqualTo(RecordLookup.Missing.MISSING);
-        assertThat(cluster.durably("n3")).isEqualTo(RecordLookup.Missing.MISSING);
+        cluster.advanceMillis(120_000);
+        assertThat(cluster.durableRecord("n1")).isEqualTo(RecordLookup.Missing.MISSING);
+        assertThat(cluster.durableRecord("n3")).isEqualTo(RecordLookup.Missing.MISSING);
 
-        cluster.cutOff("n4");
-        cluster.rest();
-        plantHint(cluster, old);
-        cluster.forgetContext();
+        cluster.isolate("n4");
+        cluster.settle();
+        plantHint(cluster, oldSiblings);
+        cluster.clearContext();
         cluster.write("n1", "new", 3, 3);
-        cluster.rest();
+        cluster.settle();
         cluster.machine("n4").setClockSkewMillis(FOUR_HOURS_MILLIS);
-        cluster.mend();
-        cluster.pass(60_000);
+        cluster.healNetwork();
+        cluster.advanceMillis(60_000);
 
-        assertThat(cluster.machine("n4").disks().hints()).isZero();
+        assertThat(cluster.machine("n4").disks().hintCount()).isZero();
         for (String node : new String[] {"n1", "n2", "n3"}) {
-            assertThat(cluster.durably(node).siblings().values())
+            assertThat(cluster.durableRecord(node).siblings().values())
                     .as(node)
                     .singleElement()
                     .satisfies(sibling ->
-                            assertThat(NamedValues.name(sibling.value())).isEqualTo("new"));
+                            assertThat(NamedValues.nameOf(sibling.value())).isEqualTo("new"));
         }
         assertThat(cluster.violations()).isEmpty();
     }
 
     @Test
-    void aReplicaThatLostItsDiskIsUnsureOfItselfEvenWhereItIsTheOnlyPrimary() {
+    void wipedReplicaServesNoStaleReadEvenAsTheOnlyPrimary() {
         ClusterTranscript cluster = new ClusterTranscript(3);
-        cluster.rest();
+        cluster.settle();
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
+        cluster.settle();
 
         cluster.wipe("n1");
-        cluster.rest();
+        cluster.settle();
         cluster.start("n1");
-        cluster.pass(1);
+        cluster.advanceMillis(1);
         cluster.read("n1", 1, 1);
-        cluster.rest();
+        cluster.settle();
 
         assertThat(cluster.violations()).isEmpty();
     }
@@ -175,49 +175,51 @@ class HandoffTest {
      * is proven to be there only by those who do.
      */
     @Test
-    void whatAFallbackGaveUpIsOwedUntilItsTargetWasComparedWithAllWhoMayHaveIt() {
+    void repairForDiscardedHintStaysPendingUntilTargetRepairsWithAllPrimaries() {
         ClusterTranscript cluster = new ClusterTranscript(4);
-        cluster.rest();
+        cluster.settle();
         cluster.crash("n3");
-        cluster.rest();
+        cluster.settle();
         cluster.sloppyWrite("n1", "a", 3, 3);
-        cluster.rest();
+        cluster.settle();
         cluster.machine("n4").setClockSkewMillis(FOUR_HOURS_MILLIS);
-        cluster.rest();
-        assertThat(cluster.machine("n4").disks().hints()).isZero();
-        assertThat(owes(cluster, "n4")).isTrue();
+        cluster.settle();
+        assertThat(cluster.machine("n4").disks().hintCount()).isZero();
+        assertThat(hasPendingRepairForN3(cluster, "n4")).isTrue();
 
         cluster.crash("n1");
         cluster.crash("n2");
         cluster.start("n3");
-        cluster.pass(60_000);
-        assertThat(cluster.durably("n3")).isEqualTo(RecordLookup.Missing.MISSING);
-        assertThat(owes(cluster, "n4")).isTrue();
+        cluster.advanceMillis(60_000);
+        assertThat(cluster.durableRecord("n3")).isEqualTo(RecordLookup.Missing.MISSING);
+        assertThat(hasPendingRepairForN3(cluster, "n4")).isTrue();
 
         cluster.start("n1");
         cluster.start("n2");
-        cluster.pass(60_000);
-        assertThat(cluster.durably("n3").siblings().values()).hasSize(1);
-        assertThat(owes(cluster, "n4")).isFalse();
+        cluster.advanceMillis(60_000);
+        assertThat(cluster.durableRecord("n3").siblings().values()).hasSize(1);
+        assertThat(hasPendingRepairForN3(cluster, "n4")).isFalse();
         assertThat(cluster.violations()).isEmpty();
     }
 
     private static void plantHint(ClusterTranscript cluster, Siblings siblings) {
         cluster.process("n4")
-                .engines()
+                .shards()
                 .getFirst()
                 .engine()
                 .update(
                         new Slot.Hint(N3, cluster.key()),
-                        new StoreHint(new SharedRecord(siblings, 3), false),
+                        new StoreHint(new ReplicatedRecord(siblings, 3), false),
                         outcome -> {});
-        cluster.pass(100);
-        assertThat(cluster.machine("n4").disks().hints()).isEqualTo(1);
+        cluster.advanceMillis(100);
+        assertThat(cluster.machine("n4").disks().hintCount()).isEqualTo(1);
     }
 
-    private static boolean owes(ClusterTranscript cluster, String node) {
+    private static boolean hasPendingRepairForN3(ClusterTranscript cluster, String node) {
         return cluster.machine(node)
                 .disks()
-                .owes(new PendingRepair(cluster.partition(), N3, PendingRepair.Reason.MISSED_HINT));
+                .hasPendingRepair(
+                        new PendingRepair(
+                                cluster.partition(), N3, PendingRepair.Reason.MISSED_HINT));
     }
 }

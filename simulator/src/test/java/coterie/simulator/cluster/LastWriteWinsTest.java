@@ -34,61 +34,62 @@ class LastWriteWinsTest {
     private ClusterTranscript cluster = new ClusterTranscript(4, false);
 
     /** What a client was told: a context and a time, which its token carries. */
-    private record Told(@Nullable CausalContext context, @Nullable Long latestMillis) {
-        static final Told NOTHING = new Told(null, null);
+    private record ClientContext(@Nullable CausalContext context, @Nullable Long latestMillis) {
+        static final ClientContext NONE = new ClientContext(null, null);
     }
 
     LastWriteWinsTest() {
-        begin(cluster);
+        setUp(cluster);
     }
 
-    private void begin(ClusterTranscript nodes) {
-        cluster = nodes;
+    private void setUp(ClusterTranscript newCluster) {
+        cluster = newCluster;
         cluster.machine("n1").setClockSkewMillis(HOUR_MILLIS);
         cluster.machine("n2").setClockSkewMillis(-HOUR_MILLIS);
-        settle(BucketProperties.Conflict.LAST_WRITE_WINS);
+        setConflictMode(BucketProperties.Conflict.LAST_WRITE_WINS);
     }
 
-    private void settle(BucketProperties.Conflict conflict) {
+    private void setConflictMode(BucketProperties.Conflict conflict) {
         BucketProperties properties =
                 new BucketProperties(
                         3,
-                        ReplicaCount.Word.QUORUM,
-                        ReplicaCount.Word.QUORUM,
+                        ReplicaCount.Symbolic.QUORUM,
+                        ReplicaCount.Symbolic.QUORUM,
                         Quorum.Kind.STRICT,
                         conflict);
         String bucket = cluster.key().bucket();
         for (String node : List.of("n1", "n2", "n3", "n4")) {
-            ClusterMetadata agreed = cluster.process(node).node().agreed();
+            ClusterMetadata metadata = cluster.process(node).node().metadata();
             cluster.process(node)
                     .node()
-                    .adopt(agreed.apply(new Command.SetBucket(bucket, properties)).state());
+                    .adopt(metadata.apply(new Command.SetBucket(bucket, properties)).state());
         }
     }
 
-    private Told put(String node, String value, Told seen, int w) {
-        return write(node, NamedValues.named(value, 0), seen, w, Quorum.Kind.STRICT);
+    private ClientContext put(String node, String value, ClientContext clientContext, int w) {
+        return write(node, NamedValues.create(value, 0), clientContext, w, Quorum.Kind.STRICT);
     }
 
-    private Told write(String node, Value value, Told seen, int w, Quorum.Kind kind) {
+    private ClientContext write(
+            String node, Value value, ClientContext clientContext, int w, Quorum.Kind kind) {
         PutRequest request =
                 new PutRequest(
                         cluster.key(),
                         new KeyWrite.Store(value),
-                        seen.context(),
-                        seen.latestMillis(),
+                        clientContext.context(),
+                        clientContext.latestMillis(),
                         3,
                         new ReplicaCount.Exactly(w),
                         kind,
                         TIMEOUT_NANOS,
                         null);
         WriteOutcome[] outcome = new WriteOutcome[1];
-        cluster.process(node).node().ordinaryKeys().put(request, answer -> outcome[0] = answer);
-        cluster.pass(TIMEOUT_MILLIS);
+        cluster.process(node).node().ordinaryKeys().put(request, response -> outcome[0] = response);
+        cluster.advanceMillis(TIMEOUT_MILLIS);
         assertThat(outcome[0]).isInstanceOf(WriteOutcome.Written.class);
         WriteOutcome.Written written = (WriteOutcome.Written) outcome[0];
-        assertThat(written.latestMillis()).isNotNull();
-        return new Told(written.context(), written.latestMillis());
+        assertThat(written.latestWriteMillis()).isNotNull();
+        return new ClientContext(written.context(), written.latestWriteMillis());
     }
 
     private ReadOutcome.Read read(String node, int r) {
@@ -101,19 +102,19 @@ class LastWriteWinsTest {
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS);
         ReadOutcome[] outcome = new ReadOutcome[1];
-        cluster.process(node).node().ordinaryKeys().get(request, answer -> outcome[0] = answer);
-        cluster.pass(TIMEOUT_MILLIS);
+        cluster.process(node).node().ordinaryKeys().get(request, response -> outcome[0] = response);
+        cluster.advanceMillis(TIMEOUT_MILLIS);
         assertThat(outcome[0]).isInstanceOf(ReadOutcome.Read.class);
         return (ReadOutcome.Read) outcome[0];
     }
 
     private static String names(Siblings siblings) {
         return siblings.values().stream()
-                .map(sibling -> NamedValues.name(sibling.value()))
+                .map(sibling -> NamedValues.nameOf(sibling.value()))
                 .collect(Collectors.joining(" "));
     }
 
-    private void assertAllShow(String value) {
+    private void assertAllReadsReturn(String value) {
         for (String node : List.of("n1", "n2", "n3", "n4")) {
             for (int r = 1; r <= 3; r++) {
                 assertThat(names(read(node, r).siblings()))
@@ -123,24 +124,24 @@ class LastWriteWinsTest {
         }
     }
 
-    private void separate() {
-        REPLICAS.forEach(cluster::cutOff);
+    private void isolateReplicas() {
+        REPLICAS.forEach(cluster::isolate);
     }
 
-    private void reunite() {
-        cluster.mend();
-        cluster.rest();
+    private void healNetwork() {
+        cluster.healNetwork();
+        cluster.settle();
     }
 
     @Test
-    void aLaterWriteByAClockTwoHoursBehindIsShownToAll() {
-        Told first = put("n1", "first", Told.NOTHING, 3);
-        Told second = put("n2", "second", Told.NOTHING, 3);
+    void laterWriteWinsEvenIfItsClockIsTwoHoursBehind() {
+        ClientContext first = put("n1", "first", ClientContext.NONE, 3);
+        ClientContext second = put("n2", "second", ClientContext.NONE, 3);
         assertThat(second.latestMillis()).isGreaterThan(first.latestMillis());
-        assertAllShow("second");
+        assertAllReadsReturn("second");
 
         put("n3", "third", first, 3);
-        assertAllShow("third");
+        assertAllReadsReturn("third");
         assertThat(cluster.violations()).isEmpty();
     }
 
@@ -149,151 +150,155 @@ class LastWriteWinsTest {
      * had lost to it, is due to the time that it carries.
      */
     @Test
-    void aWriteByAClientThatSawTheFirstWinsAtAReplicaThatDidNot() {
-        Told lost = concurrently();
-        reunite();
-        put("n2", "second", new Told(lost.context(), null), 3);
+    void writeWithClientTimestampWinsAtReplicaThatMissedEarlierWrites() {
+        ClientContext firstWrite = writeConcurrently();
+        healNetwork();
+        put("n2", "second", new ClientContext(firstWrite.context(), null), 3);
         assertThat(names(read("n4", 3).siblings())).isEqualTo("other");
 
-        begin(new ClusterTranscript(4, false));
-        Told first = concurrently();
-        reunite();
+        setUp(new ClusterTranscript(4, false));
+        ClientContext first = writeConcurrently();
+        healNetwork();
         put("n2", "second", first, 3);
-        assertAllShow("second");
+        assertAllReadsReturn("second");
         assertThat(cluster.violations()).isEmpty();
     }
 
     /** Writes at n1 and n3, which do not hear of each other; n2 hears of neither. */
-    private Told concurrently() {
-        separate();
-        Told first = put("n1", "first", Told.NOTHING, 1);
-        put("n3", "other", Told.NOTHING, 1);
+    private ClientContext writeConcurrently() {
+        isolateReplicas();
+        ClientContext first = put("n1", "first", ClientContext.NONE, 1);
+        put("n3", "other", ClientContext.NONE, 1);
         return first;
     }
 
     @Test
-    void theTimeThatAClientCarriesGoesWithAForwardedWrite() {
-        long seen = cluster.machine("n1").wallMillis() + 5 * HOUR_MILLIS;
-        Told told = put("n4", "far ahead", new Told(null, seen), 3);
-        assertThat(told.latestMillis()).isEqualTo(seen + 1);
+    void forwardedWriteKeepsClientTimestamp() {
+        long clientMillis = cluster.machine("n1").wallMillis() + 5 * HOUR_MILLIS;
+        ClientContext response = put("n4", "far ahead", new ClientContext(null, clientMillis), 3);
+        assertThat(response.latestMillis()).isEqualTo(clientMillis + 1);
     }
 
     @Test
     void replicasAgreeOnTheWinnerOfConcurrentWritesAndKeepThemAll() {
-        concurrently();
-        put("n2", "third", Told.NOTHING, 1);
-        reunite();
+        writeConcurrently();
+        put("n2", "third", ClientContext.NONE, 1);
+        healNetwork();
 
         ReadOutcome.Read read = read("n4", 3);
-        cluster.rest();
-        assertAllShow("first");
+        cluster.settle();
+        assertAllReadsReturn("first");
         for (String node : REPLICAS) {
-            assertThat(cluster.durably(node).siblings().values()).hasSize(3);
-            assertThat(cluster.durably(node).siblings().context())
+            assertThat(cluster.durableRecord(node).siblings().values()).hasSize(3);
+            assertThat(cluster.durableRecord(node).siblings().context())
                     .isEqualTo(read.siblings().context());
         }
-        assertThat(names(held("n2").siblings()).split(" ")).hasSize(3);
-        assertThat(held("n2").latestMillis()).isEqualTo(read.latestMillis());
+        assertThat(names(readReplica("n2").siblings()).split(" ")).hasSize(3);
+        assertThat(readReplica("n2").latestWriteMillis()).isEqualTo(read.latestWriteMillis());
     }
 
-    private ReadOutcome.Read held(String member) {
+    private ReadOutcome.Read readReplica(String member) {
         ReadOutcome[] outcome = new ReadOutcome[1];
         cluster.process(member)
                 .node()
                 .ordinaryKeys()
-                .held(
+                .readReplica(
                         cluster.key(),
                         new NodeId(member),
                         TIMEOUT_NANOS,
-                        answer -> outcome[0] = answer);
-        cluster.pass(TIMEOUT_MILLIS);
+                        response -> outcome[0] = response);
+        cluster.advanceMillis(TIMEOUT_MILLIS);
         return (ReadOutcome.Read) outcome[0];
     }
 
     @Test
-    void aBucketThatKeepsSiblingsAgainShowsThemAllAndNoTime() {
-        concurrently();
-        reunite();
+    void bucketSwitchedToSiblingsReturnsAllValuesWithoutTimestamp() {
+        writeConcurrently();
+        healNetwork();
         read("n4", 3);
-        settle(BucketProperties.Conflict.SIBLINGS);
+        setConflictMode(BucketProperties.Conflict.SIBLINGS);
         ReadOutcome.Read read = read("n4", 3);
         assertThat(read.siblings().values()).hasSize(2);
-        assertThat(read.latestMillis()).isNull();
+        assertThat(read.latestWriteMillis()).isNull();
 
-        settle(BucketProperties.Conflict.LAST_WRITE_WINS);
-        assertAllShow("first");
+        setConflictMode(BucketProperties.Conflict.LAST_WRITE_WINS);
+        assertAllReadsReturn("first");
     }
 
     @Test
-    void aDeleteThatWasLastIsShownThoughALiveValueStandsBesideIt() {
-        separate();
-        write("n1", Tombstone.TOMBSTONE, Told.NOTHING, 1, Quorum.Kind.STRICT);
-        put("n3", "older", Told.NOTHING, 1);
-        reunite();
+    void latestDeleteWinsOverConcurrentOlderValue() {
+        isolateReplicas();
+        write("n1", Tombstone.TOMBSTONE, ClientContext.NONE, 1, Quorum.Kind.STRICT);
+        put("n3", "older", ClientContext.NONE, 1);
+        healNetwork();
         ReadOutcome.Read read = read("n2", 3);
         assertThat(read.siblings().isAbsent()).isTrue();
-        assertThat(cluster.durably("n3").siblings().isAbsent()).isFalse();
+        assertThat(cluster.durableRecord("n3").siblings().isAbsent()).isFalse();
 
-        put("n2", "again", new Told(read.siblings().context(), read.latestMillis()), 3);
-        assertAllShow("again");
+        put(
+                "n2",
+                "again",
+                new ClientContext(read.siblings().context(), read.latestWriteMillis()),
+                3);
+        assertAllReadsReturn("again");
     }
 
     @Test
-    void aFallbackReplacesAllThatItKeepsForWhomeverItKeepsIt() {
-        begin(new ClusterTranscript(5));
+    void writeAtFallbackSupersedesItsHintsForAllTargets() {
+        setUp(new ClusterTranscript(5));
         cluster.machine("n4").setClockSkewMillis(HOUR_MILLIS);
         cluster.machine("n5").setClockSkewMillis(-HOUR_MILLIS);
         REPLICAS.forEach(cluster::crash);
-        cluster.rest();
-        write("n4", NamedValues.named("first", 0), Told.NOTHING, 2, Quorum.Kind.SLOPPY);
-        cluster.cutOff("n4");
-        cluster.rest();
-        settleAt("n5");
-        write("n5", NamedValues.named("second", 0), Told.NOTHING, 1, Quorum.Kind.SLOPPY);
-        assertThat(names(held("n5").siblings())).isEqualTo("second");
+        cluster.settle();
+        write("n4", NamedValues.create("first", 0), ClientContext.NONE, 2, Quorum.Kind.SLOPPY);
+        cluster.isolate("n4");
+        cluster.settle();
+        copyMetadataTo("n5");
+        write("n5", NamedValues.create("second", 0), ClientContext.NONE, 1, Quorum.Kind.SLOPPY);
+        assertThat(names(readReplica("n5").siblings())).isEqualTo("second");
 
-        cluster.mend();
+        cluster.healNetwork();
         REPLICAS.forEach(cluster::start);
-        cluster.pass(20_000);
-        REPLICAS.forEach(this::settleAt);
+        cluster.advanceMillis(20_000);
+        REPLICAS.forEach(this::copyMetadataTo);
         read("n1", 3);
         assertThat(names(read("n2", 2).siblings())).isEqualTo("second");
     }
 
-    private void settleAt(String node) {
-        cluster.process(node).node().adopt(cluster.process("n4").node().agreed());
+    private void copyMetadataTo(String node) {
+        cluster.process(node).node().adopt(cluster.process("n4").node().metadata());
     }
 
     /** Whoever supersedes a value is later than it, so what majorities show never gets older. */
     @Test
-    void whatMajoritiesShowNeverGoesBackInTime() {
+    void timestampsOfMajorityReadsNeverDecrease() {
         for (int seed = 0; seed < 6; seed++) {
-            begin(new ClusterTranscript(4, false));
+            setUp(new ClusterTranscript(4, false));
             SplittableRandom random = new SplittableRandom(seed);
-            Told client = Told.NOTHING;
+            ClientContext client = ClientContext.NONE;
             long latest = Long.MIN_VALUE;
             for (int step = 0; step < 12; step++) {
-                String alone = REPLICAS.get(random.nextInt(3));
+                String isolated = REPLICAS.get(random.nextInt(3));
                 List<String> others =
-                        REPLICAS.stream().filter(node -> !node.equals(alone)).toList();
-                cluster.cutOff(alone);
-                put(alone, "blind" + step, Told.NOTHING, 1);
-                Told seen = random.nextBoolean() ? client : Told.NOTHING;
-                client = put(others.get(random.nextInt(2)), "w" + step, seen, 2);
-                latest = Math.max(latest, time(client.latestMillis()));
-                reunite();
+                        REPLICAS.stream().filter(node -> !node.equals(isolated)).toList();
+                cluster.isolate(isolated);
+                put(isolated, "blind" + step, ClientContext.NONE, 1);
+                ClientContext clientContext = random.nextBoolean() ? client : ClientContext.NONE;
+                client = put(others.get(random.nextInt(2)), "w" + step, clientContext, 2);
+                latest = Math.max(latest, requireTimestamp(client.latestMillis()));
+                healNetwork();
                 ReadOutcome.Read read = read(REPLICAS.get(random.nextInt(3)), 2);
-                assertThat(time(read.latestMillis()))
+                assertThat(requireTimestamp(read.latestWriteMillis()))
                         .as("seed %d, step %d", seed, step)
                         .isGreaterThanOrEqualTo(latest);
-                latest = time(read.latestMillis());
-                client = new Told(read.siblings().context(), read.latestMillis());
+                latest = requireTimestamp(read.latestWriteMillis());
+                client = new ClientContext(read.siblings().context(), read.latestWriteMillis());
             }
             assertThat(cluster.violations()).isEmpty();
         }
     }
 
-    private static long time(@Nullable Long millis) {
+    private static long requireTimestamp(@Nullable Long millis) {
         assertThat(millis).isNotNull();
         return millis;
     }

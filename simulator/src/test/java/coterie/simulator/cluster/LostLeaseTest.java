@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import static coterie.simulator.cluster.ExpiringCluster.KEY;
-import static coterie.simulator.cluster.ExpiringCluster.TIMEOUT_NANOS;
+import static coterie.simulator.cluster.FourNodeCluster.KEY;
+import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
@@ -23,39 +23,40 @@ class LostLeaseTest {
     @ParameterizedTest
     @EnumSource(names = {"SLOPPY", "STRICT"})
     void aRangeReadNeedsALeaseOnlyInAStrictBucket(Quorum.Kind kind) {
-        ExpiringCluster nodes = new ExpiringCluster(ExpiryFault.NONE);
-        Command set =
+        FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+        Command setBucket =
                 new Command.SetBucket(
                         KEY.bucket(),
                         new BucketProperties(
                                 3,
-                                ReplicaCount.Word.ALL,
-                                ReplicaCount.Word.ALL,
+                                ReplicaCount.Symbolic.ALL,
+                                ReplicaCount.Symbolic.ALL,
                                 kind,
                                 BucketProperties.Conflict.SIBLINGS));
-        nodes.ask(listener -> nodes.node(0).propose(set, TIMEOUT_NANOS, listener::accept));
+        cluster.sendAndAwait(
+                listener -> cluster.node(0).propose(setBucket, TIMEOUT_NANOS, listener::accept));
         // The replicas differ, so the key is also read alone and written back.
-        nodes.missWrites(2);
-        nodes.put(0, NamedValues.named("a", 0), null, 2);
-        nodes.interceptor.loses =
+        cluster.dropWritesTo(2);
+        cluster.put(0, NamedValues.create("a", 0), null, 2);
+        cluster.interceptor.dropFilter =
                 (_, message) -> message instanceof LeaseGrant || message instanceof RepairRequest;
-        nodes.pass(15_000);
-        assertThat(nodes.stored(2).isAbsent()).isTrue();
-        KeyRange all =
+        cluster.advanceMillis(15_000);
+        assertThat(cluster.storedSiblings(2).isAbsent()).isTrue();
+        KeyRange range =
                 new KeyRange(
                         KEY.bucket(),
-                        nodes.cluster.partitioner().of(KEY),
+                        cluster.simulation.partitioner().of(KEY),
                         new byte[0],
                         null,
                         null,
                         false);
 
         Object outcome =
-                nodes.ask(listener ->
-                        nodes.node(0)
+                cluster.sendAndAwait(listener ->
+                        cluster.node(0)
                                 .ordinaryKeys()
                                 .range(
-                                        new RangeRequest(all, 9, 999, null, TIMEOUT_NANOS),
+                                        new RangeRequest(range, 9, 999, null, TIMEOUT_NANOS),
                                         listener::accept));
 
         if (kind == Quorum.Kind.STRICT) {

@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import static coterie.simulator.cluster.ExpiringCluster.KEY;
-import static coterie.simulator.cluster.ExpiringCluster.TIMEOUT_NANOS;
+import static coterie.simulator.cluster.FourNodeCluster.KEY;
+import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Failure;
@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 /** Maps on real nodes in virtual time: who coordinates, and when totals are folded. */
 class MapClusterTest {
 
-    private final ExpiringCluster nodes =
-            new ExpiringCluster(ExpiryFault.NONE, Scenario.RepairConfig.DEFAULT);
+    private final FourNodeCluster cluster =
+            new FourNodeCluster(ExpiryFault.NONE, Scenario.RepairConfig.DEFAULT);
 
     private Object update(int node, MapUpdate update, int w, Quorum.Kind kind) {
         PutRequest put =
@@ -48,7 +48,8 @@ class MapClusterTest {
                         kind,
                         TIMEOUT_NANOS,
                         null);
-        return nodes.ask(listener -> nodes.node(node).ordinaryKeys().put(put, listener::accept));
+        return cluster.sendAndAwait(
+                listener -> cluster.node(node).ordinaryKeys().put(put, listener::accept));
     }
 
     private static MapUpdate adding(MapEntry entry) {
@@ -60,140 +61,153 @@ class MapClusterTest {
                 .isInstanceOf(WriteOutcome.Written.class);
     }
 
-    private long count(int node) {
-        return MapView.of(nodes.stored(node))
+    private long counterValue(int node) {
+        return MapView.of(cluster.storedSiblings(node))
                 .counters()
                 .getOrDefault("n", BigInteger.ZERO)
                 .longValueExact();
     }
 
-    private void crash(int node) {
-        nodes.machines.get(node).crash();
-        nodes.machines.get(node).start();
-        nodes.pass(1_500);
+    private void restart(int node) {
+        cluster.machines.get(node).crash();
+        cluster.machines.get(node).start();
+        cluster.advanceMillis(1_500);
     }
 
-    private void leaveTotals(int count) {
+    private void incrementAndRestart(int count) {
         for (int i = 0; i < count; i++) {
             increment(i % 3, "");
-            crash(i % 3);
+            restart(i % 3);
         }
     }
 
     /** Runs anti-entropy on all nodes that are up, every 20 s. */
-    private void idle(int seconds) {
-        for (int passed = 0; passed < seconds; passed += 20) {
-            nodes.cluster.processes().forEach(one -> one.node().repair().startRound(_ -> {}));
-            nodes.pass(20_000);
+    private void runRepairFor(int seconds) {
+        for (int elapsedSeconds = 0; elapsedSeconds < seconds; elapsedSeconds += 20) {
+            cluster.simulation
+                    .processes()
+                    .forEach(process -> process.node().repair().startRound(_ -> {}));
+            cluster.advanceMillis(20_000);
         }
     }
 
     private void assertConverged(long count, int maxEntries) {
-        assertThat(List.of(nodes.stored(1), nodes.stored(2))).containsOnly(nodes.stored(0));
-        assertThat(count(0)).isEqualTo(count);
-        assertThat(nodes.stored(0).values()).hasSizeLessThanOrEqualTo(maxEntries);
+        assertThat(List.of(cluster.storedSiblings(1), cluster.storedSiblings(2)))
+                .containsOnly(cluster.storedSiblings(0));
+        assertThat(counterValue(0)).isEqualTo(count);
+        assertThat(cluster.storedSiblings(0).values()).hasSizeLessThanOrEqualTo(maxEntries);
     }
 
     @Test
     void aFallbackCountsTowardsWButNeverCoordinates() {
-        nodes.machines.get(1).crash();
-        nodes.machines.get(2).crash();
-        nodes.pass(10_000);
+        cluster.machines.get(1).crash();
+        cluster.machines.get(2).crash();
+        cluster.advanceMillis(10_000);
         increment(3, "");
-        nodes.machines.get(0).crash();
-        nodes.pass(10_000);
+        cluster.machines.get(0).crash();
+        cluster.advanceMillis(10_000);
 
         assertThat(update(3, adding(MapEntry.counter("n", "", 1)), 1, Quorum.Kind.SLOPPY))
                 .isInstanceOfSatisfying(
                         Failure.QuorumNotMet.class,
-                        missed ->
-                                assertThat(missed.outcome())
+                        failure ->
+                                assertThat(failure.outcome())
                                         .isEqualTo(Failure.Outcome.NOTHING_DONE));
     }
 
     @Test
-    void aReplicaThatMissedAnAddStillRemovesIt() {
-        nodes.machines.get(2).crash();
-        MapEntry tea = MapEntry.element("items", "tea");
-        update(0, adding(tea), 2, Quorum.Kind.STRICT);
-        nodes.interceptor.loses =
+    void replicaCanRemoveSetElementWhoseAdditionItMissed() {
+        cluster.machines.get(2).crash();
+        MapEntry element = MapEntry.element("items", "tea");
+        update(0, adding(element), 2, Quorum.Kind.STRICT);
+        cluster.interceptor.dropFilter =
                 (_, message) ->
-                        message instanceof WriteRequest.Deliver
+                        message instanceof WriteRequest.DeliverHint
                                 || message instanceof RepairRequest<?>;
-        nodes.machines.get(2).start();
-        nodes.pass(5_000);
-        assertThat(nodes.stored(2).values()).isEmpty();
+        cluster.machines.get(2).start();
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.storedSiblings(2).values()).isEmpty();
 
         assertThat(
                         update(
                                 2,
-                                new MapUpdate(List.of(), List.of(tea), List.of(), 1 << 20),
+                                new MapUpdate(List.of(), List.of(element), List.of(), 1 << 20),
                                 3,
                                 Quorum.Kind.STRICT))
                 .isInstanceOf(WriteOutcome.Written.class);
 
-        assertThat(nodes.stored(0).isAbsent()).isTrue();
+        assertThat(cluster.storedSiblings(0).isAbsent()).isTrue();
     }
 
     @Test
-    void aReplicaThatMissedADeleteTakesAPlainValueButNoneReplacesALiveMap() {
+    void plainValueCanReplaceDeletedMapButNotLiveMapAtStaleReplica() {
         update(0, adding(MapEntry.flag("f")), 3, Quorum.Kind.STRICT);
-        nodes.interceptor.loses =
+        cluster.interceptor.dropFilter =
                 (to, message) ->
-                        to.equals(nodes.machines.get(2).id())
+                        to.equals(cluster.machines.get(2).id())
                                 && (message instanceof WriteRequest<?>
                                         || message instanceof RepairRequest<?>);
         update(0, adding(MapEntry.flag("g")), 2, Quorum.Kind.STRICT);
-        Content plain = NamedValues.named("plain", 0);
-        PutRequest early =
+        Content plain = NamedValues.create("plain", 0);
+        PutRequest putOverLiveMap =
                 new PutRequest(
-                        KEY, plain, nodes.stored(0).context(), null, null, null, TIMEOUT_NANOS);
-        assertThat(nodes.ask(listener -> nodes.node(2).ordinaryKeys().put(early, listener::accept)))
-                .isEqualTo(new WriteOutcome.Refused(Change.WrongType.WRONG_TYPE));
+                        KEY,
+                        plain,
+                        cluster.storedSiblings(0).context(),
+                        null,
+                        null,
+                        null,
+                        TIMEOUT_NANOS);
+        assertThat(
+                        cluster.sendAndAwait(listener ->
+                                cluster.node(2)
+                                        .ordinaryKeys()
+                                        .put(putOverLiveMap, listener::accept)))
+                .isEqualTo(new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE));
 
-        nodes.put(2, plain, nodes.put(0, Tombstone.TOMBSTONE, null, 2), 3);
+        cluster.put(2, plain, cluster.put(0, Tombstone.TOMBSTONE, null, 2), 3);
 
-        assertThat(nodes.get(2)).containsExactly("plain");
+        assertThat(cluster.get(2)).containsExactly("plain");
     }
 
     @Test
-    void totalsAreFoldedOnlyOnceEveryMemberIsUpAndRunningOnesStay() {
-        leaveTotals(21);
+    void totalsOfInactiveActorsAreFoldedOnlyWhenEveryMemberIsUp() {
+        incrementAndRestart(21);
         IntStream.range(0, 3).forEach(node -> increment(node, ""));
-        nodes.machines.get(3).crash();
-        idle(240);
-        assertThat(nodes.count(Event.TOTALS_FOLDED)).isZero();
+        cluster.machines.get(3).crash();
+        runRepairFor(240);
+        assertThat(cluster.eventCount(Event.COUNTER_TOTALS_FOLDED)).isZero();
 
-        nodes.machines.get(3).start();
-        idle(240);
+        cluster.machines.get(3).start();
+        runRepairFor(240);
         IntStream.range(0, 3).forEach(node -> increment(node, ""));
-        idle(20);
+        runRepairFor(20);
 
         assertConverged(27, 4);
-        assertThat(nodes.rows(ShardTable.FOLDS)).isZero();
+        assertThat(cluster.rowCount(ShardTable.FOLDS)).isZero();
     }
 
     @Test
-    void nothingIsFoldedWhileOneReplicaLacksItsProof() {
-        leaveTotals(21);
-        NodeId second = nodes.machines.get(1).id();
+    void nothingIsFoldedWhileOneReplicaCannotCompleteRepair() {
+        incrementAndRestart(21);
+        NodeId second = cluster.machines.get(1).id();
         // It responds to the others, but never completes a comparison of its own.
-        nodes.interceptor.loses =
+        cluster.interceptor.dropFilter =
                 (to, message) -> to.equals(second) && message instanceof RepairReply;
-        crash(1);
-        idle(300);
+        restart(1);
+        runRepairFor(300);
 
-        assertThat(nodes.count(Event.TOTALS_FOLDED)).isZero();
+        assertThat(cluster.eventCount(Event.COUNTER_TOTALS_FOLDED)).isZero();
     }
 
     @Test
-    void requestIdsCountOnceForTenMinutesAndAreFoldedAfterwards() {
+    void requestIdsDeduplicateIncrementsForTenMinutesAndAreThenFolded() {
         IntStream.range(0, 30).forEach(i -> increment(i % 4, "id" + i));
-        idle(560);
+        runRepairFor(560);
         IntStream.range(0, 30).forEach(i -> increment((i + 1) % 4, "id" + i));
-        assertThat(nodes.count(Event.TOTALS_FOLDED)).isZero();
+        assertThat(cluster.eventCount(Event.COUNTER_TOTALS_FOLDED)).isZero();
 
-        idle(300);
+        runRepairFor(300);
 
         assertConverged(30, 1);
     }
@@ -203,16 +217,16 @@ class MapClusterTest {
     void aCounterStaysSmallThrough500CrashesAndLostDisks() {
         int maxBytes = 0;
         for (int round = 0; round < 100; round++) {
-            leaveTotals(4);
+            incrementAndRestart(4);
             increment(round % 3, "");
-            idle(20);
-            Machine replaced = nodes.machines.get(round % 3);
+            runRepairFor(20);
+            Machine replaced = cluster.machines.get(round % 3);
             replaced.crash();
-            replaced.wipe(IntStream.range(0, replaced.shards()).boxed().toList());
+            replaced.wipe(IntStream.range(0, replaced.shardCount()).boxed().toList());
             replaced.start();
-            idle(round % 2 == 0 ? 20 : 200);
+            runRepairFor(round % 2 == 0 ? 20 : 200);
             Output record = new Output();
-            VersionCodec.encode(record, nodes.stored(0));
+            VersionCodec.encode(record, cluster.storedSiblings(0));
             maxBytes = Math.max(maxBytes, record.size());
         }
 

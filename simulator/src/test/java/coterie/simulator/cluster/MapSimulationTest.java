@@ -19,42 +19,46 @@ class MapSimulationTest {
 
     private static void run(Seeds seeds) {
         List<String> violations = new ArrayList<>();
-        Set<Event> seen = EnumSet.noneOf(Event.class);
-        Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
+        Set<Event> observedEvents = EnumSet.noneOf(Event.class);
+        Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
         long acknowledged = 0;
         for (long seed : seeds) {
-            List<MapPlot> plots = new ArrayList<>();
+            List<MapWorkload> workloads = new ArrayList<>();
             List<SimulatedCluster> clusters = new ArrayList<>();
             Simulation.runUntilHealing(
                     ExpirySimulationTest.scenario(seed),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());
-                        plots.add(new MapPlot(script.cluster()));
-                        plots.getFirst().start();
+                        workloads.add(new MapWorkload(script.cluster()));
+                        workloads.getFirst().start();
                         script.after(70_000, () -> {});
                     });
-            plots.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
-            acknowledged += plots.getFirst().acknowledged();
-            seen.addAll(clusters.getFirst().marks().keySet());
-            mishaps.addAll(clusters.getFirst().mishaps());
+            workloads
+                    .getFirst()
+                    .finish()
+                    .forEach(violation -> violations.add("seed " + seed + ": " + violation));
+            acknowledged += workloads.getFirst().acknowledgedCount();
+            observedEvents.addAll(clusters.getFirst().eventCounts().keySet());
+            coverageEvents.addAll(clusters.getFirst().coverageEvents());
         }
         assertThat(violations).isEmpty();
         assertThat(acknowledged).isGreaterThan(100 * seeds.count());
-        assertThat(seen).contains(Event.TOTALS_FOLDED, Event.REPLICA_MADE);
-        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
+        assertThat(observedEvents)
+                .contains(Event.COUNTER_TOTALS_FOLDED, Event.REPLICA_TRANSFER_COMPLETED);
+        assertThat(coverageEvents).contains(CoverageEvent.DISK_ROLLED_BACK);
     }
 
     @Test
     @Tag("ci")
-    void incrementsCountOnceAddsWinAndRemovalsStay() {
+    void incrementsApplyOnceConcurrentAddsWinAndRemovalsPersist() {
         run(CI_SEEDS);
     }
 
     @Test
     @Tag("long")
     @Tag("ring-changes")
-    void theSameHoldsForManySeeds() {
-        run(Seeds.ofLongRun(LONG_SEEDS));
+    void mapsConvergeCorrectlyForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
 }

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class RangeClient {
 
     private final SimulatedCluster cluster;
-    private final StrongClients strong;
+    private final StrongClients strongClients;
     private final SplittableRandom random;
-    private int entries;
+    private int entryCount;
 
-    RangeClient(SimulatedCluster cluster, StrongClients strong) {
+    RangeClient(SimulatedCluster cluster, StrongClients strongClients) {
         this.cluster = cluster;
-        this.strong = strong;
+        this.strongClients = strongClients;
         this.random = new SplittableRandom(~cluster.scenario().seed());
     }
 
@@ -39,21 +39,21 @@ final class RangeClient {
         return Key.of("b@", (number % 2 + "/k" + number).getBytes(UTF_8));
     }
 
-    int entries() {
-        return entries;
+    int entryCount() {
+        return entryCount;
     }
 
-    void act() {
+    void readRepeatedly() {
         if (cluster.isHealing()) {
             return;
         }
-        cluster.schedule()
+        cluster.scheduler()
                 .after(
-                        random.nextLong(1, cluster.scenario().thinkNanos()),
+                        random.nextLong(1, cluster.scenario().thinkTimeNanos()),
                         "a range client",
-                        this::act);
-        if (!cluster.servers().isEmpty()) {
-            read(pick(cluster.servers()), random.nextBoolean());
+                        this::readRepeatedly);
+        if (!cluster.servingProcesses().isEmpty()) {
+            read(pick(cluster.servingProcesses()), random.nextBoolean());
         }
     }
 
@@ -62,20 +62,21 @@ final class RangeClient {
     }
 
     private void read(SimulatedProcess process, boolean isStrong) {
-        List<Key> keys = isStrong ? strong.keys() : cluster.scenario().keys();
-        Key any = pick(keys);
+        List<Key> keys = isStrong ? strongClients.keys() : cluster.scenario().keys();
+        Key sampleKey = pick(keys);
         KeyRange range =
                 new KeyRange(
-                        any.bucket(),
-                        cluster.partitioner().of(any),
-                        Arrays.copyOf(any.bytes(), random.nextInt(4)),
+                        sampleKey.bucket(),
+                        cluster.partitioner().of(sampleKey),
+                        Arrays.copyOf(sampleKey.bytes(), random.nextInt(4)),
                         random.nextInt(4) == 0 ? pick(keys).bytes() : null,
                         random.nextInt(4) == 0 ? pick(keys).bytes() : null,
                         random.nextBoolean());
         RequestedQuorum quorum =
-                RequestedQuorum.strict(3, pick(List.of(ReplicaCount.Word.values())));
+                RequestedQuorum.strict(3, pick(List.of(ReplicaCount.Symbolic.values())));
         long timeout = random.nextLong(20, 3_000) * Scenario.MILLIS;
-        ClientRequest request = new ClientRequest(cluster, process, "a range at " + any, timeout);
+        ClientRequest request =
+                new ClientRequest(cluster, process, "a range at " + sampleKey, timeout);
         Map<Key, Consumer<RangeOutcome.@Nullable Entry>> checks =
                 new TreeMap<>(Comparator.comparing(Key::bytes, KeyRange.order(range.reverse())));
         for (Key key : keys) {
@@ -93,7 +94,7 @@ final class RangeClient {
                         quorum.count(),
                         timeout);
         Consumer<RangeOutcome> listener =
-                request.answer(outcome -> {
+                request.withResponseChecks(outcome -> {
                     if (outcome instanceof RangeOutcome.Page page) {
                         check(read, page, checks);
                     }
@@ -109,47 +110,58 @@ final class RangeClient {
             RangeRequest read,
             RangeOutcome.Page page,
             Map<Key, Consumer<RangeOutcome.@Nullable Entry>> checks) {
-        Deque<RangeOutcome.Entry> rest = new ArrayDeque<>(page.entries());
-        entries += rest.size();
+        Deque<RangeOutcome.Entry> remaining = new ArrayDeque<>(page.entries());
+        entryCount += remaining.size();
         checks.forEach((key, check) -> {
             if (page.next() == null
                     || KeyRange.order(read.reverse()).compare(key.bytes(), page.next()) <= 0) {
                 check.accept(
-                        !rest.isEmpty() && rest.getFirst().key().equals(key)
-                                ? rest.remove()
+                        !remaining.isEmpty() && remaining.getFirst().key().equals(key)
+                                ? remaining.remove()
                                 : null);
             }
         });
-        cluster.findings()
+        cluster.violations()
                 .require(
-                        rest.isEmpty() && page.entries().size() <= read.limit(),
+                        remaining.isEmpty() && page.entries().size() <= read.limit(),
                         Rule.LISTING_IS_TRUE,
                         "a page is out of order or bounds: " + page.entries());
     }
 
     private Consumer<RangeOutcome.@Nullable Entry> strongCheck(Key key) {
-        StrongHistory history = strong.history(key);
-        long began = cluster.schedule().now();
+        StrongHistory history = strongClients.history(key);
+        long startNanos = cluster.scheduler().now();
         return entry ->
-                history.heard(
-                        history.read(began),
-                        entry == null ? StrongOutcome.Absent.ABSENT : entry.strong(),
-                        cluster.schedule().now());
+                history.recordOutcome(
+                        history.startRead(startNanos),
+                        entry == null ? StrongOutcome.Absent.ABSENT : entry.strongValue(),
+                        cluster.scheduler().now());
     }
 
     private Consumer<RangeOutcome.@Nullable Entry> ordinaryCheck(
             Key key, RequestedQuorum quorum, ClientRequest request) {
-        KeyGuarantees.Due due = cluster.promises(key).due(quorum.settledN(), quorum.promised());
-        ResponseChecker.Reading reading =
+        KeyGuarantees.RequiredWrites requiredWrites =
+                cluster.guarantees(key)
+                        .requiredWrites(quorum.resolvedN(), quorum.guaranteedPrimaries());
+        ResponseChecker.PendingRead pendingRead =
                 new ResponseChecker(cluster)
-                .new Reading(request, key, quorum, null, due, cluster.history(key).gone());
+                .new PendingRead(
+                        request,
+                        key,
+                        quorum,
+                        null,
+                        requiredWrites,
+                        cluster.history(key).obsoleteWrites());
         return entry -> {
             if (entry != null) {
-                reading.check(entry.ordinary());
+                pendingRead.check(entry.ordinaryValue());
             } else if (cluster.machines().stream()
-                    .allMatch(one -> one.putBackAtNanos() < request.sinceNanos())) {
-                cluster.promises(key)
-                        .check(due, cluster.history(key).deleted(), request.toString());
+                    .allMatch(machine -> machine.restoredAtNanos() < request.startNanos())) {
+                cluster.guarantees(key)
+                        .check(
+                                requiredWrites,
+                                cluster.history(key).deletesWithCausalPast(),
+                                request.toString());
             }
         };
     }

@@ -14,8 +14,8 @@ class RangeSimulationTest {
 
     /** Bucket properties stay fixed, because a range read cannot choose its N. */
     private static Scenario scenario(long seed) {
-        Scenario base = Scenario.ofChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE);
-        MembershipChurn churn = base.turnover();
+        Scenario base = Scenario.withRingChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE);
+        MembershipChurn churn = base.churn();
         return new Scenario(
                 seed,
                 base.ring(),
@@ -23,23 +23,23 @@ class RangeSimulationTest {
                 IntStream.range(0, 10).mapToObj(RangeClient::key).toList(),
                 base.clients(),
                 base.requests(),
-                base.thinkNanos(),
-                base.requestsInFlight(),
-                base.siblings(),
-                base.weather(),
-                base.troubles(),
-                base.pace(),
-                base.upkeep(),
+                base.thinkTimeNanos(),
+                base.maxRequestsInFlight(),
+                base.maxSiblings(),
+                base.networkFaults(),
+                base.nodeFailures(),
+                base.latency(),
+                base.repairConfig(),
                 new MembershipChurn(
                         true,
-                        churn.changes(),
+                        churn.ringChangeCount(),
                         churn.maxMembers(),
                         churn.pauseNanos(),
-                        churn.voters(),
+                        churn.maxVoters(),
                         churn.leaseNanos(),
-                        churn.driftMillionths(),
+                        churn.maxDriftPpm(),
                         false,
-                        churn.log()),
+                        churn.logProtocol()),
                 base.fault());
     }
 
@@ -48,18 +48,22 @@ class RangeSimulationTest {
         List<RangeClient> clients = new ArrayList<>();
         long entries = 0;
         for (long seed : seeds) {
-            List<StrongPlot> plots = new ArrayList<>();
+            List<StrongKeyWorkload> workloads = new ArrayList<>();
             Simulation.runUntilHealing(
                     scenario(seed),
                     (_, _, _) -> {},
                     script -> {
-                        plots.add(new StrongPlot(script.cluster(), RangeClient::key));
-                        plots.getFirst().start();
-                        clients.add(new RangeClient(script.cluster(), plots.getFirst().clients()));
-                        clients.getFirst().act();
+                        workloads.add(new StrongKeyWorkload(script.cluster(), RangeClient::key));
+                        workloads.getFirst().start();
+                        clients.add(
+                                new RangeClient(script.cluster(), workloads.getFirst().clients()));
+                        clients.getFirst().readRepeatedly();
                     });
-            plots.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
-            entries += clients.removeFirst().entries();
+            workloads
+                    .getFirst()
+                    .finish()
+                    .forEach(violation -> violations.add("seed " + seed + ": " + violation));
+            entries += clients.removeFirst().entryCount();
         }
         assertThat(violations).isEmpty();
         assertThat(entries).isGreaterThan(20 * seeds.count());
@@ -67,14 +71,14 @@ class RangeSimulationTest {
 
     @Test
     @Tag("ci")
-    void everyPageShowsWhatSingleReadsCouldHaveReturned() {
+    void rangeReadsAreConsistentWithSingleKeyReads() {
         run(new Seeds(1, 8));
     }
 
     @Test
     @Tag("long")
     @Tag("collections")
-    void theSameHoldsForManySeeds() {
-        run(Seeds.ofLongRun(300));
+    void rangeReadsAreConsistentForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(300));
     }
 }

@@ -9,7 +9,7 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Purge;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.VersionDigest;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -20,27 +20,28 @@ class RepairResponderTest {
 
     private static final Epoch EPOCH = Epoch.FIRST;
     private static final PartitionId PARTITION = new PartitionId(0);
-    private static final PartitionId BEYOND = new PartitionId(4_000);
+    private static final PartitionId NONEXISTENT_PARTITION = new PartitionId(4_000);
 
     private final ClusterTranscript cluster = new ClusterTranscript(3, false);
 
     @Test
-    void rejectsWhatMakesNoSenseAndChangesNothing() {
+    void invalidRequestsAreRejectedAndChangeNothing() {
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
-        Key elsewhere = Key.of("b0", "k1".getBytes(StandardCharsets.UTF_8));
-        ExpectedVersion stranger = new ExpectedVersion(elsewhere, VersionDigest.NONE);
-        List<RepairRequest<?>> senseless =
+        cluster.settle();
+        Key otherKey = Key.of("b0", "k1".getBytes(StandardCharsets.UTF_8));
+        ExpectedVersion otherVersion = new ExpectedVersion(otherKey, VersionDigest.NONE);
+        List<RepairRequest<?>> invalidRequests =
                 List.of(
                         // Another ring, and a partition beyond the last.
                         new RepairRequest.TreeNode(1, new Epoch(99), PARTITION, 2, 0, 0),
-                        new RepairRequest.TreeNode(2, EPOCH, BEYOND, 2, 0, 0),
+                        new RepairRequest.TreeNode(2, EPOCH, NONEXISTENT_PARTITION, 2, 0, 0),
                         // Records that the two have not in common, and a node that there is not.
                         new RepairRequest.TreeNode(3, EPOCH, PARTITION, 9, 0, 0),
                         new RepairRequest.TreeNode(4, EPOCH, PARTITION, 9, 1, 16),
                         new RepairRequest.LeafVersions(
-                                5, EPOCH, PARTITION, 9, new LeafRun(0, 0, 0), null, 1),
-                        new RepairRequest.RehashLeaves(6, EPOCH, BEYOND, new LeafRun(0, 0, 1)),
+                                5, EPOCH, PARTITION, 9, new LeafSpan(0, 0, 0), null, 1),
+                        new RepairRequest.RehashLeaves(
+                                6, EPOCH, NONEXISTENT_PARTITION, new LeafSpan(0, 0, 1)),
                         // A tombstone of another partition.
                         new RepairRequest.CollectTombstones(
                                 7,
@@ -49,23 +50,25 @@ class RepairResponderTest {
                                 RepairRequest.Phase.DROP,
                                 null,
                                 List.of(
-                                        new Purge(stranger),
+                                        new Purge(otherVersion),
                                         new Purge(
                                                 new ExpectedVersion(
-                                                        otherThan(), VersionDigest.NONE)))));
+                                                        keyOutsidePartitionZero(),
+                                                        VersionDigest.NONE)))));
 
-        for (RepairRequest<?> request : senseless) {
-            cluster.hear("n1", "n2", request);
-            cluster.pass(100);
+        for (RepairRequest<?> request : invalidRequests) {
+            cluster.injectMessage("n1", "n2", request);
+            cluster.advanceMillis(100);
         }
 
-        assertThat(cluster.count(Event.EXCHANGE_REFUSED)).isEqualTo(senseless.size());
-        assertThat(cluster.durably("n1").siblings().values()).hasSize(1);
+        assertThat(cluster.eventCount(Event.REPAIR_REQUEST_REJECTED))
+                .isEqualTo(invalidRequests.size());
+        assertThat(cluster.durableRecord("n1").siblings().values()).hasSize(1);
         assertThat(cluster.violations()).isEmpty();
     }
 
     /** A key of another partition than 0, whatever the others are. */
-    private static Key otherThan() {
+    private static Key keyOutsidePartitionZero() {
         for (int i = 0; ; i++) {
             Key key = Key.of("b", new byte[] {(byte) i});
             if (key.hash() < 0) {

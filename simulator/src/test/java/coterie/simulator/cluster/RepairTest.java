@@ -22,161 +22,161 @@ class RepairTest {
     @Test
     void replicasThatMissedDifferentWritesConvergeWithoutReads() {
         for (int key = 0; key < KEYS; key++) {
-            String away = NODES.get(key % 3);
-            cluster.cutOff(away);
-            cluster.turnTo(key);
+            String isolated = NODES.get(key % 3);
+            cluster.isolate(isolated);
+            cluster.selectKey(key);
             cluster.write(key % 3 == 0 ? "n2" : "n1", "a", 3, 1);
-            cluster.rest();
-            cluster.mend();
-            cluster.rest();
+            cluster.settle();
+            cluster.healNetwork();
+            cluster.settle();
         }
 
-        roundAtEach();
+        repairAllNodes();
 
-        assertThat(cluster.count(Event.KEY_REPAIRED)).isEqualTo(KEYS);
-        assertAllHold();
+        assertThat(cluster.eventCount(Event.KEY_REPAIRED)).isEqualTo(KEYS);
+        assertAllReplicasHaveAllKeys();
     }
 
     @Test
-    void theRepairCountFallsToZeroAndStaysThere() {
-        cluster.cutOff("n3");
+    void convergedReplicasNeedNoFurtherRepairs() {
+        cluster.isolate("n3");
         cluster.write("n1", "a", 3, 1);
-        cluster.rest();
-        cluster.mend();
-        cluster.rest();
+        cluster.settle();
+        cluster.healNetwork();
+        cluster.settle();
 
-        roundAtEach();
-        int repaired = cluster.count(Event.KEY_REPAIRED);
-        roundAtEach();
-        roundAtEach();
+        repairAllNodes();
+        int repaired = cluster.eventCount(Event.KEY_REPAIRED);
+        repairAllNodes();
+        repairAllNodes();
 
         assertThat(repaired).isPositive();
-        assertThat(cluster.count(Event.KEY_REPAIRED)).isEqualTo(repaired);
-        assertThat(cluster.count(Event.FALSE_REPAIR)).isZero();
-        assertThat(cluster.count(Event.EXCHANGE_FAILED)).isZero();
+        assertThat(cluster.eventCount(Event.KEY_REPAIRED)).isEqualTo(repaired);
+        assertThat(cluster.eventCount(Event.UNNECESSARY_KEY_REPAIR)).isZero();
+        assertThat(cluster.eventCount(Event.REPAIR_SESSION_FAILED)).isZero();
     }
 
     @Test
-    void aWipedReplicaRecoversAllThatItHeldBeforeItIsSureOfItself() {
+    void wipedReplicaRecoversAllRecordsBeforeItIsVerified() {
         for (int key = 0; key < KEYS; key++) {
-            cluster.turnTo(key);
+            cluster.selectKey(key);
             cluster.write("n1", "a", 3, 3);
-            cluster.rest();
+            cluster.settle();
         }
         cluster.wipe("n2");
-        cluster.rest();
+        cluster.settle();
         cluster.start("n2");
-        cluster.pass(1);
+        cluster.advanceMillis(1);
         assertThat(cluster.isVerified("n2")).isFalse();
 
-        cluster.rest();
+        cluster.settle();
 
         assertThat(cluster.isVerified("n2")).isTrue();
-        assertAllHold();
+        assertAllReplicasHaveAllKeys();
     }
 
     @Test
-    void aWipedReplicaStaysUnverifiedWhileOneOfItsPeersIsAway() {
+    void wipedReplicaStaysUnverifiedWhileAPeerIsDown() {
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
+        cluster.settle();
         cluster.crash("n3");
         cluster.wipe("n2");
-        cluster.rest();
+        cluster.settle();
         cluster.start("n2");
-        cluster.pass(30_000);
+        cluster.advanceMillis(30_000);
         assertThat(cluster.isVerified("n2")).isFalse();
 
         cluster.start("n3");
-        cluster.pass(30_000);
+        cluster.advanceMillis(30_000);
 
         assertThat(cluster.isVerified("n2")).isTrue();
     }
 
     /** A write of N=5 may rest on it and on two nodes that are no primaries of a read of N=3. */
     @Test
-    void aWipedReplicaIsUnverifiedWhileThoseAreAwayWithWhomItMayHaveSharedAWriteOfALargerN() {
-        ClusterTranscript five = new ClusterTranscript(5, false);
-        five.rest();
-        five.cutOff("n1");
-        five.cutOff("n2");
-        five.write("n3", "a", 5, 3);
-        five.rest();
-        five.wipe("n3");
-        five.crash("n4");
-        five.crash("n5");
-        five.mend();
-        five.rest();
-        five.start("n3");
-        five.pass(30_000);
-        five.forgetContext();
-        five.read("n1", 3, 3);
-        five.rest();
+    void wipedReplicaIsUnverifiedWhileReplicasOfALargerNAreDown() {
+        ClusterTranscript fiveNodes = new ClusterTranscript(5, false);
+        fiveNodes.settle();
+        fiveNodes.isolate("n1");
+        fiveNodes.isolate("n2");
+        fiveNodes.write("n3", "a", 5, 3);
+        fiveNodes.settle();
+        fiveNodes.wipe("n3");
+        fiveNodes.crash("n4");
+        fiveNodes.crash("n5");
+        fiveNodes.healNetwork();
+        fiveNodes.settle();
+        fiveNodes.start("n3");
+        fiveNodes.advanceMillis(30_000);
+        fiveNodes.clearContext();
+        fiveNodes.read("n1", 3, 3);
+        fiveNodes.settle();
 
-        assertThat(five.violations()).isEmpty();
-        assertThat(five.count(Event.REPLICA_UNVERIFIED)).isPositive();
+        assertThat(fiveNodes.violations()).isEmpty();
+        assertThat(fiveNodes.eventCount(Event.REPLICA_UNVERIFIED)).isPositive();
     }
 
     /** With one of the five away, three reads and two writes of five do not overlap. */
     @Test
-    void aWipedReplicaIsVerifiedForReadsThatNoWriteWithThoseAwayCanOverlap() {
-        ClusterTranscript five = new ClusterTranscript(5, false);
-        five.rest();
-        five.crash("n5");
-        five.wipe("n3");
-        five.rest();
-        five.start("n3");
-        five.pass(30_000);
-        int unverified = five.count(Event.REPLICA_UNVERIFIED);
-        five.read("n3", 3, 2);
-        five.rest();
+    void wipedReplicaServesReadsWhoseGuaranteeDoesNotDependOnTheDownNode() {
+        ClusterTranscript fiveNodes = new ClusterTranscript(5, false);
+        fiveNodes.settle();
+        fiveNodes.crash("n5");
+        fiveNodes.wipe("n3");
+        fiveNodes.settle();
+        fiveNodes.start("n3");
+        fiveNodes.advanceMillis(30_000);
+        int unverified = fiveNodes.eventCount(Event.REPLICA_UNVERIFIED);
+        fiveNodes.read("n3", 3, 2);
+        fiveNodes.settle();
 
-        assertThat(five.isVerified("n3")).isFalse();
-        assertThat(five.count(Event.REPLICA_UNVERIFIED)).isEqualTo(unverified);
-        assertThat(five.violations()).isEmpty();
+        assertThat(fiveNodes.isVerified("n3")).isFalse();
+        assertThat(fiveNodes.eventCount(Event.REPLICA_UNVERIFIED)).isEqualTo(unverified);
+        assertThat(fiveNodes.violations()).isEmpty();
     }
 
     @Test
-    void aRecordThatRottedIsRepairedWithoutARead() {
+    void corruptRecordIsRepairedWithoutARead() {
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
-        cluster.damage("n2");
+        cluster.settle();
+        cluster.corruptRecord("n2");
 
-        roundAtEach();
-        cluster.pass(120_000);
+        repairAllNodes();
+        cluster.advanceMillis(120_000);
 
-        assertThat(cluster.durably("n2")).isInstanceOf(RecordLookup.Found.class);
-        assertThat(cluster.durably("n2").verified()).isTrue();
+        assertThat(cluster.durableRecord("n2")).isInstanceOf(RecordLookup.Found.class);
+        assertThat(cluster.durableRecord("n2").verified()).isTrue();
     }
 
     @Test
-    void aDeletedKeyIsForgottenByAllOnceNothingCanBringItBack() {
+    void tombstoneIsPurgedOnAllReplicasAfterRepair() {
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
+        cluster.settle();
         cluster.delete("n1", 3, 3);
-        cluster.rest();
-        assertThat(cluster.durably("n2")).isInstanceOf(RecordLookup.Found.class);
+        cluster.settle();
+        assertThat(cluster.durableRecord("n2")).isInstanceOf(RecordLookup.Found.class);
 
-        roundAtEach();
-        cluster.pass(120_000);
+        repairAllNodes();
+        cluster.advanceMillis(120_000);
 
         for (String node : NODES) {
-            assertThat(cluster.durably(node)).isEqualTo(RecordLookup.Missing.MISSING);
+            assertThat(cluster.durableRecord(node)).isEqualTo(RecordLookup.Missing.MISSING);
         }
-        int repaired = cluster.count(Event.KEY_REPAIRED);
-        roundAtEach();
-        assertThat(cluster.count(Event.KEY_REPAIRED)).isEqualTo(repaired);
+        int repaired = cluster.eventCount(Event.KEY_REPAIRED);
+        repairAllNodes();
+        assertThat(cluster.eventCount(Event.KEY_REPAIRED)).isEqualTo(repaired);
     }
 
     @Test
-    void aTombstoneIsNotDroppedOnTheWordOfAnotherAlone() {
+    void replicaRejectsPurgeThatItHasNotAgreedTo() {
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
+        cluster.settle();
         cluster.delete("n1", 3, 3);
-        cluster.rest();
-        assertThat(cluster.durably("n1")).isInstanceOf(RecordLookup.Found.class);
+        cluster.settle();
+        assertThat(cluster.durableRecord("n1")).isInstanceOf(RecordLookup.Found.class);
 
-        if (cluster.durably("n1") instanceof RecordLookup.Found(var record)) {
-            cluster.hear(
+        if (cluster.durableRecord("n1") instanceof RecordLookup.Found(var record)) {
+            cluster.injectMessage(
                     "n1",
                     "n2",
                     new RepairRequest.CollectTombstones(
@@ -187,50 +187,52 @@ class RepairTest {
                             null,
                             List.of(new Purge(ExpectedVersion.of(cluster.key(), record)))));
         }
-        cluster.rest();
+        cluster.settle();
 
-        assertThat(cluster.count(Event.DROP_REFUSED)).isEqualTo(1);
-        assertThat(cluster.durably("n1")).isInstanceOf(RecordLookup.Found.class);
+        assertThat(cluster.eventCount(Event.PURGE_REJECTED)).isEqualTo(1);
+        assertThat(cluster.durableRecord("n1")).isInstanceOf(RecordLookup.Found.class);
     }
 
     @Test
-    void aReplicaThatMissedTheDeleteHoldsCollectionBack() {
+    void replicaThatMissedTheDeleteBlocksThePurge() {
         cluster.write("n1", "a", 3, 3);
-        cluster.rest();
+        cluster.settle();
         cluster.crash("n3");
         cluster.delete("n1", 3, 2);
-        cluster.rest();
+        cluster.settle();
 
-        roundAt(List.of("n1", "n2"));
-        cluster.pass(600_000);
-        assertThat(cluster.durably("n1")).isInstanceOf(RecordLookup.Found.class);
+        repairNodes(List.of("n1", "n2"));
+        cluster.advanceMillis(600_000);
+        assertThat(cluster.durableRecord("n1")).isInstanceOf(RecordLookup.Found.class);
 
         cluster.start("n3");
-        cluster.rest();
-        roundAtEach();
-        cluster.pass(120_000);
-        roundAtEach();
+        cluster.settle();
+        repairAllNodes();
+        cluster.advanceMillis(120_000);
+        repairAllNodes();
         for (String node : NODES) {
-            assertThat(cluster.durably(node).siblings().isAbsent()).isTrue();
+            assertThat(cluster.durableRecord(node).siblings().isAbsent()).isTrue();
         }
     }
 
-    private void roundAtEach() {
-        roundAt(NODES);
+    private void repairAllNodes() {
+        repairNodes(NODES);
     }
 
-    private void roundAt(List<String> nodes) {
+    private void repairNodes(List<String> nodes) {
         for (String node : nodes) {
-            cluster.compare(node);
-            cluster.rest();
+            cluster.startRepairRound(node);
+            cluster.settle();
         }
     }
 
-    private void assertAllHold() {
+    private void assertAllReplicasHaveAllKeys() {
         for (int key = 0; key < KEYS; key++) {
-            cluster.turnTo(key);
+            cluster.selectKey(key);
             for (String node : NODES) {
-                assertThat(cluster.durably(node).siblings().values()).as("%s", node).hasSize(1);
+                assertThat(cluster.durableRecord(node).siblings().values())
+                        .as("%s", node)
+                        .hasSize(1);
             }
         }
         assertThat(cluster.violations()).isEmpty();

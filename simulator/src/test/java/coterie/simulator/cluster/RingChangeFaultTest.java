@@ -26,20 +26,24 @@ class RingChangeFaultTest {
     private static final int SEEDS = 40;
 
     private static final int CLIENTS = 20;
-    private static final long AT_REST_MILLIS = 4_000;
-    private static final long FULL_MILLIS = 4_000;
-    private static final long SLOW_MILLIS = 1_500;
+    private static final long SETTLE_MILLIS = 4_000;
+    private static final long DISK_FULL_MILLIS = 4_000;
+    private static final long SLOW_DISK_MILLIS = 1_500;
 
     /**
      * A mistake, and the rule that it must be seen to break.
      *
      * @param clients how many work meanwhile; none where the plot says who asks for what
-     * @param plot what happens
+     * @param scriptSetup what happens
      */
-    record Mistake(PlantedFault fault, Rule rule, int clients, Consumer<RingChangeScript> plot) {
+    record FaultCase(
+            PlantedFault fault, Rule rule, int clients, Consumer<RingChangeScript> scriptSetup) {
 
-        Simulation.Result run(long seed, PlantedFault built) {
-            return Simulation.run(Scenario.ofPlot(seed, clients, 0, built), (_, _, _) -> {}, plot);
+        Simulation.Result run(long seed, PlantedFault plantedFault) {
+            return Simulation.run(
+                    Scenario.forScript(seed, clients, 0, plantedFault),
+                    (_, _, _) -> {},
+                    scriptSetup);
         }
 
         @Override
@@ -48,93 +52,94 @@ class RingChangeFaultTest {
         }
     }
 
-    static Stream<Mistake> mistakes() {
+    static Stream<FaultCase> faultCases() {
         return Stream.of(
-                new Mistake(
+                new FaultCase(
                         PlantedFault.PASSES_THE_SILENT,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
-                        RingChangeFaultTest::cutOff),
-                new Mistake(
+                        RingChangeFaultTest::joinWithOneMemberIsolated),
+                new FaultCase(
                         PlantedFault.WRITES_TO_ONE_RING,
                         Rule.ACKNOWLEDGED_IS_DURABLE,
                         CLIENTS,
-                        RingChangeFaultTest::leaving),
-                new Mistake(
+                        RingChangeFaultTest::leave),
+                new FaultCase(
                         PlantedFault.DROPS_TOO_EARLY,
                         Rule.NO_STALE_READ,
                         0,
-                        RingChangeFaultTest::leavingWhileAllRead),
-                new Mistake(
+                        RingChangeFaultTest::leaveWhileAllNodesRead),
+                new FaultCase(
                         PlantedFault.CLAIMS_EPOCH,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
-                        RingChangeFaultTest::twoHearNothing),
-                new Mistake(
+                        RingChangeFaultTest::joinWhileTwoMembersCannotReceive),
+                new FaultCase(
                         PlantedFault.IGNORES_LEASE,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
-                        RingChangeFaultTest::twoAreCutOff),
-                new Mistake(
+                        RingChangeFaultTest::joinWithTwoMembersIsolated),
+                new FaultCase(
                         PlantedFault.SLEEPS_THROUGH_LEASE,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
-                        RingChangeFaultTest::twoSleep),
-                new Mistake(
+                        RingChangeFaultTest::joinWithTwoMembersSuspended),
+                new FaultCase(
                         PlantedFault.CLAIMS_COPIES,
                         Rule.NO_STALE_READ,
                         0,
-                        RingChangeFaultTest::oneHasNoRoom),
-                new Mistake(
+                        RingChangeFaultTest::leaveWhileOneDiskIsFull),
+                new FaultCase(
                         PlantedFault.SKIPS_DRAIN,
                         Rule.NO_STALE_READ,
                         0,
-                        RingChangeFaultTest::theRemovedOneLives));
+                        RingChangeFaultTest::removeMemberThatIsStillRunning));
     }
 
-    private static void cutOff(RingChangeScript director) {
-        director.at(
+    private static void joinWithOneMemberIsolated(RingChangeScript script) {
+        script.atStep(
                 Step.SWITCH,
-                () -> director.cutOff(List.of(director.anyBut(director.leader())), 8_000));
-        director.join("m1", 4);
+                () -> script.isolate(List.of(script.anyMemberExcept(script.leader())), 8_000));
+        script.join("m1", 4);
     }
 
-    private static void leaving(RingChangeScript director) {
-        director.leave("n2");
+    private static void leave(RingChangeScript script) {
+        script.leave("n2");
     }
 
     /** Some still read by the old ring when others go by the new one already. */
-    private static void leavingWhileAllRead(RingChangeScript director) {
-        director.writeToAll(director.machine("n3"), 3);
-        director.at(Step.SWITCH, () -> readEverywhere(director));
-        director.after(AT_REST_MILLIS, () -> director.leave("n2"));
+    private static void leaveWhileAllNodesRead(RingChangeScript script) {
+        script.writeKeysToAllReplicas(script.machine("n3"), 3);
+        script.atStep(Step.SWITCH, () -> readEverywhere(script));
+        script.after(SETTLE_MILLIS, () -> script.leave("n2"));
     }
 
     /**
      * Two members do not hear that the ring changes, and are heard. As long as they have leases
      * they serve each other by the old ring, so the change must wait for them.
      */
-    private static void twoHearNothing(RingChangeScript director) {
-        director.at(Step.SWITCH, () -> director.deafen(director.twoAside(), 4_000));
-        director.join("m1", 4);
+    private static void joinWhileTwoMembersCannotReceive(RingChangeScript script) {
+        script.atStep(Step.SWITCH, () -> script.blockIncoming(script.nonVoterAndFollower(), 4_000));
+        script.join("m1", 4);
     }
 
     /**
      * Two members that hear nobody but each other know of the old ring alone, by which they are a
      * quorum. The others go on without them once their leases have run out.
      */
-    private static void twoAreCutOff(RingChangeScript director) {
-        director.at(Step.SWITCH, () -> director.cutOff(director.twoAside(), 8_000));
-        director.join("m1", 4);
+    private static void joinWithTwoMembersIsolated(RingChangeScript script) {
+        script.atStep(Step.SWITCH, () -> script.isolate(script.nonVoterAndFollower(), 8_000));
+        script.join("m1", 4);
     }
 
     /**
      * The same, but they have slept meanwhile: when they wake, a clock that stood still tells them
      * that they have their leases yet.
      */
-    private static void twoSleep(RingChangeScript director) {
-        director.at(Step.SWITCH, () -> director.sleep(director.twoAside(), 20_000, 2_000));
-        director.join("m1", 4);
+    private static void joinWithTwoMembersSuspended(RingChangeScript script) {
+        script.atStep(
+                Step.SWITCH, () -> script.suspend(script.nonVoterAndFollower(), 20_000, 2_000));
+        script.join("m1", 4);
     }
 
     /**
@@ -142,19 +147,20 @@ class RingChangeFaultTest {
      * while, so it must not be read there. No newcomer: one that begins with empty disks is not
      * believed before it was compared with all others, whatever it claims.
      */
-    private static void oneHasNoRoom(RingChangeScript director) {
-        director.writeToAll(director.machine("n3"), 3);
-        director.at(
+    private static void leaveWhileOneDiskIsFull(RingChangeScript script) {
+        script.writeKeysToAllReplicas(script.machine("n3"), 3);
+        script.atStep(
                 Step.BEGIN,
                 () -> {
-                    Machine full = director.anyBut(director.leader(), director.machine("n2"));
-                    for (int shard = 0; shard < full.shards(); shard++) {
-                        full.fill(shard, true);
+                    Machine fullMachine =
+                            script.anyMemberExcept(script.leader(), script.machine("n2"));
+                    for (int shard = 0; shard < fullMachine.shardCount(); shard++) {
+                        fullMachine.fillDisk(shard, true);
                     }
-                    director.after(FULL_MILLIS, full::mendDisks);
+                    script.after(DISK_FULL_MILLIS, fullMachine::clearDiskFaults);
                 });
-        director.at(Step.SWITCH, () -> readEverywhere(director));
-        director.after(AT_REST_MILLIS, () -> director.leave("n2"));
+        script.atStep(Step.SWITCH, () -> readEverywhere(script));
+        script.after(SETTLE_MILLIS, () -> script.leave("n2"));
     }
 
     /**
@@ -162,44 +168,46 @@ class RingChangeFaultTest {
      * it writes by the old ring, and nobody will be compared with it: so nothing may be copied
      * before its lease has run out.
      */
-    private static void theRemovedOneLives(RingChangeScript director) {
-        Machine slow = director.machine("n4");
-        director.at(
+    private static void removeMemberThatIsStillRunning(RingChangeScript script) {
+        Machine slowMachine = script.machine("n4");
+        script.atStep(
                 Step.BEGIN,
                 () -> {
-                    slow.slowDown(0, SLOW_MILLIS * Scenario.MILLIS);
-                    director.after(SLOW_MILLIS / 2, () -> director.writeToAll(slow, 3));
-                    director.after(SLOW_MILLIS, slow::mendDisks);
+                    slowMachine.slowDownDisk(0, SLOW_DISK_MILLIS * Scenario.MILLIS);
+                    script.after(
+                            SLOW_DISK_MILLIS / 2,
+                            () -> script.writeKeysToAllReplicas(slowMachine, 3));
+                    script.after(SLOW_DISK_MILLIS, slowMachine::clearDiskFaults);
                 });
-        director.at(Step.SWITCH, () -> readEverywhere(director));
-        director.after(
-                AT_REST_MILLIS,
-                () -> director.propose("n3", new RingChange.Remove(slow.id(), true)));
+        script.atStep(Step.SWITCH, () -> readEverywhere(script));
+        script.after(
+                SETTLE_MILLIS,
+                () -> script.propose("n3", new RingChange.Remove(slowMachine.id(), true)));
     }
 
     /** Again and again while the nodes come to the step, before one that goes has handed over. */
-    private static void readEverywhere(RingChangeScript director) {
+    private static void readEverywhere(RingChangeScript script) {
         for (int millis = 2; millis <= 40; millis += 2) {
-            director.after(
+            script.after(
                     millis,
                     () ->
-                            director.cluster()
+                            script.cluster()
                                     .machines()
-                                    .forEach(machine -> director.readFromOne(machine, 3)));
+                                    .forEach(machine -> script.readKeysFromOneReplica(machine, 3)));
         }
     }
 
     @ParameterizedTest
-    @MethodSource("mistakes")
-    void isFoundByItsChecker(Mistake mistake) {
+    @MethodSource("faultCases")
+    void plantedFaultViolatesItsRule(FaultCase faultCase) {
         for (long seed = 1; seed <= SEEDS; seed++) {
-            if (mistake.run(seed, mistake.fault()).broke(mistake.rule())) {
-                assertThat(mistake.run(seed, PlantedFault.NONE).violations())
-                        .as("seed %d without %s", seed, mistake.fault())
+            if (faultCase.run(seed, faultCase.fault()).violated(faultCase.rule())) {
+                assertThat(faultCase.run(seed, PlantedFault.NONE).violations())
+                        .as("seed %d without %s", seed, faultCase.fault())
                         .isEmpty();
                 return;
             }
         }
-        assertThat(false).as("%s within %d seeds", mistake, SEEDS).isTrue();
+        assertThat(false).as("%s within %d seeds", faultCase, SEEDS).isTrue();
     }
 }

@@ -13,41 +13,41 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RingChangeSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 1);
-    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(8);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(8);
     private static final int CHANGES = 4;
     private static final int LONG_SEEDS = 200;
     private static final int MANY_CHANGES = 50;
 
     @Test
-    void keepsEveryRuleThroughChangesOfTheRingAndDoesTheSameEachTime() {
+    void ringChangesViolateNoRuleAndAreDeterministic() {
         runTwice(SEEDS);
     }
 
     @Test
     @Tag("ci")
-    void keepsEveryRuleAndDoesTheSameEachTimeInTheRemainingSeeds() {
+    void ringChangesViolateNoRuleAndAreDeterministicForCiSeeds() {
         runTwice(CI_SEEDS);
     }
 
     private static void runTwice(Seeds seeds) {
         for (long seed : seeds) {
-            Scenario scenario = Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE);
+            Scenario scenario = Scenario.withRingChanges(seed, CHANGES, PlantedFault.NONE);
 
-            Simulation.Result once = Simulation.run(scenario);
-            Simulation.Result again = Simulation.run(scenario);
+            Simulation.Result result = Simulation.run(scenario);
+            Simulation.Result replay = Simulation.run(scenario);
 
-            assertThat(once.violations()).as("seed %d", seed).isEmpty();
-            assertThat(again.traceHash()).as("seed %d", seed).isEqualTo(once.traceHash());
-            assertThat(once.membership().epoch().value()).isGreaterThan(CHANGES);
+            assertThat(result.violations()).as("seed %d", seed).isEmpty();
+            assertThat(replay.traceHash()).as("seed %d", seed).isEqualTo(result.traceHash());
+            assertThat(result.membership().epoch().value()).isGreaterThan(CHANGES);
         }
     }
 
     @Test
     @Tag("long")
     @Tag("ring-changes")
-    void keepsEveryRuleThroughChangesOfTheRingOverManySeeds() {
-        for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
-            Scenario scenario = Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE);
+    void ringChangesViolateNoRuleForManySeeds() {
+        for (long seed : Seeds.fromPropertyOrFirst(LONG_SEEDS)) {
+            Scenario scenario = Scenario.withRingChanges(seed, CHANGES, PlantedFault.NONE);
 
             assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();
         }
@@ -56,8 +56,8 @@ class RingChangeSimulationTest {
     @Test
     @Tag("long")
     @Tag("ring-changes")
-    void losesNothingThroughFiftyChangesInARow() {
-        Scenario scenario = Scenario.ofChanges(1, MANY_CHANGES, PlantedFault.NONE);
+    void fiftyConsecutiveRingChangesViolateNoRule() {
+        Scenario scenario = Scenario.withRingChanges(1, MANY_CHANGES, PlantedFault.NONE);
 
         assertThat(Simulation.run(scenario).violations()).isEmpty();
     }
@@ -65,22 +65,22 @@ class RingChangeSimulationTest {
     @ParameterizedTest
     @EnumSource(names = {"RAFT", "ZAB"})
     @Tag("ci")
-    void keepsTheSameRulesOverAnotherLog(LogProtocol log) {
-        keepsEveryRule(log, new Seeds(1, CI_SEEDS.last()));
+    void ringChangesWithRaftOrZabViolateNoRule(LogProtocol log) {
+        assertNoViolations(log, new Seeds(1, CI_SEEDS.last()));
     }
 
     @ParameterizedTest
     @EnumSource(names = {"RAFT", "ZAB"})
     @Tag("long")
     @Tag("ring-changes")
-    void keepsTheSameRulesOverAnotherLogOverManySeeds(LogProtocol log) {
-        keepsEveryRule(log, Seeds.ofLongRun(LONG_SEEDS));
+    void ringChangesWithRaftOrZabViolateNoRuleForManySeeds(LogProtocol log) {
+        assertNoViolations(log, Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
 
-    private static void keepsEveryRule(LogProtocol log, Seeds seeds) {
+    private static void assertNoViolations(LogProtocol log, Seeds seeds) {
         for (long seed : seeds) {
             Simulation.Result result =
-                    Simulation.run(Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE, log));
+                    Simulation.run(Scenario.withRingChanges(seed, CHANGES, PlantedFault.NONE, log));
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
             assertThat(seed > CI_SEEDS.last() || result.membership().epoch().value() > CHANGES)

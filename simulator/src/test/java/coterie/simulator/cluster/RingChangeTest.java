@@ -32,30 +32,31 @@ class RingChangeTest {
     private static final long A_MINUTE_MILLIS = 60_000;
 
     /** At which point of a change something happens. */
-    enum Moment {
+    enum Phase {
         BEGIN(Step.BEGIN),
         SWITCH(Step.SWITCH),
         END(null);
 
         private final @Nullable Step step;
 
-        Moment(@Nullable Step step) {
+        Phase(@Nullable Step step) {
             this.step = step;
         }
     }
 
-    private static void play(Consumer<RingChangeScript> plot, Consumer<Simulation.Result> check) {
-        play(0, plot, check);
+    private static void simulate(
+            Consumer<RingChangeScript> scriptSetup, Consumer<Simulation.Result> check) {
+        simulate(0, scriptSetup, check);
     }
 
-    private static void play(
-            int driftMillionths,
-            Consumer<RingChangeScript> plot,
+    private static void simulate(
+            int maxDriftPpm,
+            Consumer<RingChangeScript> scriptSetup,
             Consumer<Simulation.Result> check) {
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Scenario scenario = Scenario.ofPlot(seed, 4, driftMillionths, PlantedFault.NONE);
+            Scenario scenario = Scenario.forScript(seed, 4, maxDriftPpm, PlantedFault.NONE);
 
-            Simulation.Result result = Simulation.run(scenario, (_, _, _) -> {}, plot);
+            Simulation.Result result = Simulation.run(scenario, (_, _, _) -> {}, scriptSetup);
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
             check.accept(result);
@@ -74,18 +75,18 @@ class RingChangeTest {
         return Stream.of("join", "leave", "remove", "replace", "replace dead");
     }
 
-    private static void change(RingChangeScript director, String what) {
-        switch (what) {
-            case "join" -> director.join("m1");
-            case "leave" -> director.leave("n2");
-            case "remove" -> director.remove("n2");
-            case "replace" -> director.replace("n2", "m1", false);
-            default -> director.replace("n2", "m1", true);
+    private static void requestChange(RingChangeScript script, String changeKind) {
+        switch (changeKind) {
+            case "join" -> script.join("m1");
+            case "leave" -> script.leave("n2");
+            case "remove" -> script.killAndRemove("n2");
+            case "replace" -> script.replace("n2", "m1", false);
+            default -> script.replace("n2", "m1", true);
         }
     }
 
-    private static Consumer<Simulation.Result> hasMade(String what) {
-        return switch (what) {
+    private static Consumer<Simulation.Result> hasMembersAfter(String changeKind) {
+        return switch (changeKind) {
             case "join" -> hasMembers("n1", "n2", "n3", "n4", "m1");
             case "leave", "remove" -> hasMembers("n1", "n3", "n4");
             default -> hasMembers("n1", "m1", "n3", "n4");
@@ -95,47 +96,47 @@ class RingChangeTest {
     @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
-    void aChangeIsMadeUnderLoad(String what) {
-        play(director -> change(director, what), hasMade(what));
+    void changeCompletesUnderLoad(String changeKind) {
+        simulate(script -> requestChange(script, changeKind), hasMembersAfter(changeKind));
     }
 
     @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
-    void anAcceptorRestartsAtEachStep(String what) {
-        play(
-                director -> {
-                    director.atEachEpoch(_ -> {
-                        Machine leader = director.leader();
-                        director.crash(leader, 0, 300);
-                        director.crash(director.anyBut(leader), 400, 300);
+    void changeCompletesWhenVotersRestartAtEachStep(String changeKind) {
+        simulate(
+                script -> {
+                    script.atEachEpoch(_ -> {
+                        Machine leader = script.leader();
+                        script.crashAndRestart(leader, 0, 300);
+                        script.crashAndRestart(script.anyMemberExcept(leader), 400, 300);
                     });
-                    change(director, what);
+                    requestChange(script, changeKind);
                 },
-                hasMade(what));
+                hasMembersAfter(changeKind));
     }
 
     @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
-    void aMemberGetsAnotherDiskAtEachStep(String what) {
-        play(
-                director -> {
-                    Set<Step> begun = EnumSet.noneOf(Step.class);
+    void changeCompletesWhenAMemberRegistersANewDiskAtEachStep(String changeKind) {
+        simulate(
+                script -> {
+                    Set<Step> startedSteps = EnumSet.noneOf(Step.class);
                     // With three copies a dead member and a lost disk would be too much.
-                    director.propose("n1", new Command.SetStrongCopies(5));
-                    director.after(1_000, director.cluster()::beginStrongKeys);
-                    new StrongClients(director.cluster(), new SplittableRandom(1)).start();
-                    director.atEachEpoch(now -> {
-                        PendingRingChange change = now.undertaking();
-                        if (change != null && begun.add(change.step())) {
-                            director.tellDisk("n3", begun.size());
+                    script.propose("n1", new Command.SetStrongCopies(5));
+                    script.after(1_000, script.cluster()::enableStrongKeys);
+                    new StrongClients(script.cluster(), new SplittableRandom(1)).start();
+                    script.atEachEpoch(membership -> {
+                        PendingRingChange change = membership.pendingChange();
+                        if (change != null && startedSteps.add(change.step())) {
+                            script.registerDisk("n3", startedSteps.size());
                         }
                     });
-                    director.after(3_000, () -> change(director, what));
+                    script.after(3_000, () -> requestChange(script, changeKind));
                 },
                 result -> {
-                    hasMade(what).accept(result);
+                    hasMembersAfter(changeKind).accept(result);
                     assertThat(result.membership().epoch())
                             .as("three of the change, two of other disks, two of its own again")
                             .isEqualTo(new Epoch(8));
@@ -145,104 +146,106 @@ class RingChangeTest {
     @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
-    void aProposerThatWasPausedForAMinuteComesBackAndBelievesItLeads(String what) {
-        play(
-                director -> {
-                    director.at(
-                            Step.BEGIN, () -> director.pause(director.leader(), A_MINUTE_MILLIS));
-                    change(director, what);
-                    director.after(A_MINUTE_MILLIS, () -> {});
+    void changeCompletesWhenLeaderIsPausedForAMinute(String changeKind) {
+        simulate(
+                script -> {
+                    script.atStep(Step.BEGIN, () -> script.pause(script.leader(), A_MINUTE_MILLIS));
+                    requestChange(script, changeKind);
+                    script.after(A_MINUTE_MILLIS, () -> {});
                 },
-                hasMade(what));
+                hasMembersAfter(changeKind));
     }
 
     @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
-    void aCoordinatorComesBackTwoEpochsBehind(String what) {
-        play(
-                director -> {
-                    director.at(
+    void changeCompletesWhenAnIsolatedNodeReturnsTwoEpochsBehind(String changeKind) {
+        simulate(
+                script -> {
+                    script.atStep(
                             Step.BEGIN,
                             () ->
-                                    director.cutOff(
-                                            List.of(director.machine("n3")), A_MINUTE_MILLIS / 4));
-                    change(director, what);
+                                    script.isolate(
+                                            List.of(script.machine("n3")), A_MINUTE_MILLIS / 4));
+                    requestChange(script, changeKind);
                 },
-                hasMade(what));
+                hasMembersAfter(changeKind));
     }
 
     @Tag("ci")
     @ParameterizedTest
-    @EnumSource(Moment.class)
-    void theJoiningNodeDiesAtEachStep(Moment moment) {
-        play(
-                director -> {
-                    Machine joining = director.join("m1");
-                    director.at(moment.step, () -> director.crash(joining, 100, 2_000));
+    @EnumSource(Phase.class)
+    void joinCompletesWhenJoiningNodeCrashes(Phase phase) {
+        simulate(
+                script -> {
+                    Machine joining = script.join("m1");
+                    script.atStep(phase.step, () -> script.crashAndRestart(joining, 100, 2_000));
                 },
                 hasMembers("n1", "n2", "n3", "n4", "m1"));
     }
 
     @Tag("ci")
     @ParameterizedTest
-    @EnumSource(Moment.class)
-    void aSourceDiesAtEachStep(Moment moment) {
-        play(
-                director -> {
-                    director.join("m1");
-                    director.at(moment.step, () -> director.crash(director.anyBut(), 50, 3_000));
+    @EnumSource(Phase.class)
+    void joinCompletesWhenTransferSourceCrashes(Phase phase) {
+        simulate(
+                script -> {
+                    script.join("m1");
+                    script.atStep(
+                            phase.step,
+                            () -> script.crashAndRestart(script.anyMemberExcept(), 50, 3_000));
                 },
                 hasMembers("n1", "n2", "n3", "n4", "m1"));
     }
 
     @Test
-    void ofTwoChangesAtOnceOneIsGranted() {
-        List<ProposalResult> decisions = new ArrayList<>();
-        play(
-                director -> {
-                    RingChange one = new RingChange.Leave(new NodeId("n1"), true);
-                    RingChange other = new RingChange.Leave(new NodeId("n2"), true);
-                    director.propose("n3", one);
-                    director.propose("n4", other);
-                    director.after(9_000, () -> decisions.addAll(director.decisions()));
+    void onlyOneOfTwoConcurrentChangesIsAccepted() {
+        List<ProposalResult> results = new ArrayList<>();
+        simulate(
+                script -> {
+                    RingChange firstChange = new RingChange.Leave(new NodeId("n1"), true);
+                    RingChange secondChange = new RingChange.Leave(new NodeId("n2"), true);
+                    script.propose("n3", firstChange);
+                    script.propose("n4", secondChange);
+                    script.after(9_000, () -> results.addAll(script.proposalResults()));
                 },
                 result -> {
                     assertThat(result.membership().ring().members()).hasSize(3);
-                    assertThat(decisions).hasSize(2);
-                    assertThat(decisions)
-                            .hasAtLeastOneElementOfType(ProposalResult.Agreed.class)
+                    assertThat(results).hasSize(2);
+                    assertThat(results)
+                            .hasAtLeastOneElementOfType(ProposalResult.Committed.class)
                             .hasAtLeastOneElementOfType(ProposalResult.Rejected.class);
-                    decisions.clear();
+                    results.clear();
                 });
     }
 
     @Test
-    void aRemovedNodeThatReturnsWithItsDataIsNobody() {
-        List<Machine> returned = new ArrayList<>();
-        play(
-                director -> {
-                    director.remove("n2");
-                    director.at(null, () -> director.after(500, director.machine("n2")::comeBack));
-                    returned.add(director.machine("n2"));
+    void removedNodeThatReturnsWithItsDataIsRejected() {
+        List<Machine> returnedMachines = new ArrayList<>();
+        simulate(
+                script -> {
+                    script.killAndRemove("n2");
+                    script.atStep(null, () -> script.after(500, script.machine("n2")::reactivate));
+                    returnedMachines.add(script.machine("n2"));
                 },
                 hasMembers("n1", "n3", "n4"));
-        assertThat(returned).allMatch(Machine::isRetired);
+        assertThat(returnedMachines).allMatch(Machine::isRetired);
     }
 
     @Tag("ci")
     @ParameterizedTest
-    @EnumSource(Moment.class)
-    void theLeaderAndASourceAreCutOffTogether(Moment moment) {
-        play(
-                director -> {
-                    director.at(
-                            moment.step,
+    @EnumSource(Phase.class)
+    void joinCompletesWhenLeaderAndTransferSourceAreIsolated(Phase phase) {
+        simulate(
+                script -> {
+                    script.atStep(
+                            phase.step,
                             () -> {
-                                Machine leader = director.leader();
-                                director.cutOff(List.of(leader, director.anyBut(leader)), 8_000);
+                                Machine leader = script.leader();
+                                script.isolate(
+                                        List.of(leader, script.anyMemberExcept(leader)), 8_000);
                             });
-                    director.join("m1");
+                    script.join("m1");
                 },
                 hasMembers("n1", "n2", "n3", "n4", "m1"));
     }
@@ -250,14 +253,15 @@ class RingChangeTest {
     @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
-    void clocksGainAndLoseWithinTheBoundWhileALeaseHolderIsCutOff(String what) {
-        play(
-                MembershipChurn.MAX_DRIFT_MILLIONTHS,
-                director -> {
-                    director.atEachEpoch(_ ->
-                            director.cutOff(List.of(director.anyBut(director.leader())), 4_000));
-                    change(director, what);
+    void changeCompletesWithClockDriftWhileALeaseHolderIsIsolated(String changeKind) {
+        simulate(
+                MembershipChurn.MAX_DRIFT_PPM,
+                script -> {
+                    script.atEachEpoch(_ ->
+                            script.isolate(
+                                    List.of(script.anyMemberExcept(script.leader())), 4_000));
+                    requestChange(script, changeKind);
                 },
-                hasMade(what));
+                hasMembersAfter(changeKind));
     }
 }

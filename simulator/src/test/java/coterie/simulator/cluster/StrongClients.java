@@ -24,7 +24,7 @@ final class StrongClients {
 
     private static final int CLIENTS = 3;
     private static final int KEYS = 12;
-    private static final long LONGEST_NANOS = 3_000 * Scenario.MILLIS;
+    private static final long MAX_TIMEOUT_NANOS = 3_000 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
@@ -35,8 +35,8 @@ final class StrongClients {
         this(cluster, random, StrongClients::key);
     }
 
-    StrongClients(SimulatedCluster cluster, SplittableRandom random, IntFunction<Key> names) {
-        this.keys = IntStream.range(0, KEYS).mapToObj(names).toList();
+    StrongClients(SimulatedCluster cluster, SplittableRandom random, IntFunction<Key> keyFactory) {
+        this.keys = IntStream.range(0, KEYS).mapToObj(keyFactory).toList();
         this.cluster = cluster;
         this.random = random;
     }
@@ -51,35 +51,35 @@ final class StrongClients {
 
     void start() {
         for (int i = 0; i < CLIENTS; i++) {
-            think();
+            scheduleNextRequest();
         }
     }
 
-    private void think() {
-        cluster.schedule()
+    private void scheduleNextRequest() {
+        cluster.scheduler()
                 .after(
-                        random.nextLong(1, cluster.scenario().thinkNanos()),
+                        random.nextLong(1, cluster.scenario().thinkTimeNanos()),
                         "a strong client",
-                        this::act);
+                        this::sendRandomRequest);
     }
 
-    private void act() {
+    private void sendRandomRequest() {
         if (cluster.isHealing()) {
             return;
         }
-        if (cluster.servers().isEmpty()) {
-            think();
+        if (cluster.servingProcesses().isEmpty()) {
+            scheduleNextRequest();
             return;
         }
         int index = random.nextInt(random.nextInt(4) == 0 ? KEYS : 2);
         Key key = keys.get(index);
         // Receipts keep a tombstone for longer than a run lasts, so most keys have none.
-        boolean withIds = index == 0;
-        ask(
+        boolean withRequestIds = index == 0;
+        send(
                 key,
-                history(key).draw(random, now(), withIds),
-                random.nextLong(20 * Scenario.MILLIS, LONGEST_NANOS),
-                _ -> think());
+                history(key).nextRandomRequest(random, now(), withRequestIds),
+                random.nextLong(20 * Scenario.MILLIS, MAX_TIMEOUT_NANOS),
+                _ -> scheduleNextRequest());
     }
 
     StrongHistory history(Key key) {
@@ -87,42 +87,47 @@ final class StrongClients {
     }
 
     /** Reads a key, and tells whether that had an answer. */
-    void read(Key key, Consumer<Boolean> done) {
-        ask(key, history(key).read(now()), LONGEST_NANOS, done);
+    void read(Key key, Consumer<Boolean> onResult) {
+        send(key, history(key).startRead(now()), MAX_TIMEOUT_NANOS, onResult);
     }
 
-    private void ask(
-            Key key, StrongHistory.Asked asked, long timeoutNanos, Consumer<Boolean> done) {
-        SimulatedProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
+    private void send(
+            Key key,
+            StrongHistory.TrackedRequest operation,
+            long timeoutNanos,
+            Consumer<Boolean> onResult) {
+        SimulatedProcess process =
+                cluster.servingProcesses().get(random.nextInt(cluster.servingProcesses().size()));
         ClientRequest request =
-                new ClientRequest(cluster, process, key + " " + asked.change(), timeoutNanos);
+                new ClientRequest(cluster, process, key + " " + operation.change(), timeoutNanos);
         process.node()
                 .strongKeys()
-                .strong(
+                .execute(
                         new StrongRequest(
                                 key,
-                                Objects.requireNonNullElse(asked.change(), StrongRequest.Read.READ),
+                                Objects.requireNonNullElse(
+                                        operation.change(), StrongRequest.Read.READ),
                                 null,
                                 timeoutNanos),
-                        request.answer(outcome -> {
-                            history(key).heard(asked, outcome, now());
-                            done.accept(!(outcome instanceof Failure));
+                        request.withResponseChecks(outcome -> {
+                            history(key).recordOutcome(operation, outcome, now());
+                            onResult.accept(!(outcome instanceof Failure));
                         }));
-        request.ifNeverAnswered(() -> done.accept(false));
+        request.onDeathWithoutResponse(() -> onResult.accept(false));
     }
 
     private long now() {
-        return cluster.schedule().now();
+        return cluster.scheduler().now();
     }
 
-    long answered() {
-        return histories.values().stream().mapToLong(StrongHistory::answered).sum();
+    long responseCount() {
+        return histories.values().stream().mapToLong(StrongHistory::responseCount).sum();
     }
 
     List<String> violations() {
-        List<String> all = new ArrayList<>();
-        histories.forEach(
-                (key, history) -> history.violations().forEach(one -> all.add(key + ": " + one)));
-        return all;
+        List<String> violations = new ArrayList<>();
+        histories.forEach((key, history) ->
+                history.violations().forEach(violation -> violations.add(key + ": " + violation)));
+        return violations;
     }
 }

@@ -18,79 +18,79 @@ import org.junit.jupiter.api.Test;
 class StrongKeysSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 8);
-    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(40);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(40);
     private static final int LONG_SEEDS = 700;
 
     /** One seed in so many changes the ring several times in a row. */
-    private static final int SHARE_OF_CHANGES = 5;
+    private static final int RING_CHANGES_ONE_IN = 5;
 
     private static final int CHANGES = 3;
 
-    private final Set<Event> seen = EnumSet.noneOf(Event.class);
-    private final Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
+    private final Set<Event> observedEvents = EnumSet.noneOf(Event.class);
+    private final Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
 
     private void run(Seeds seeds) {
-        List<String> wrong = new ArrayList<>();
-        long answered = 0;
+        List<String> violations = new ArrayList<>();
+        long responses = 0;
         long losses = 0;
         long committed = 0;
         for (long seed : seeds) {
-            List<StrongPlot> plots = new ArrayList<>();
-            Simulation.Result result = run(seed, plots);
-            seen.addAll(result.marks().keySet());
-            mishaps.addAll(result.mishaps());
-            StrongPlot plot = plots.getFirst();
-            for (String one : plot.finish()) {
-                wrong.add("seed " + seed + ": " + one);
+            List<StrongKeyWorkload> workloads = new ArrayList<>();
+            Simulation.Result result = run(seed, workloads);
+            observedEvents.addAll(result.eventCounts().keySet());
+            coverageEvents.addAll(result.coverageEvents());
+            StrongKeyWorkload workload = workloads.getFirst();
+            for (String violation : workload.finish()) {
+                violations.add("seed " + seed + ": " + violation);
             }
-            answered += plot.answered();
-            committed += plot.committed();
-            losses += plot.hasAcceptedLoss() ? 1 : 0;
+            responses += workload.responseCount();
+            committed += workload.committedTransactionCount();
+            losses += workload.hasAcceptedLoss() ? 1 : 0;
         }
-        assertThat(wrong).isEmpty();
-        assertThat(answered).isGreaterThan(50 * (seeds.count() - 1));
+        assertThat(violations).isEmpty();
+        assertThat(responses).isGreaterThan(50 * (seeds.count() - 1));
         assertThat(committed).isGreaterThan(5 * (seeds.count() - 1));
         assertThat(losses)
                 .as("runs in which a loss was accepted")
                 .isLessThanOrEqualTo(1 + (seeds.count() - 1) / 8);
     }
 
-    private static Simulation.Result run(long seed, List<StrongPlot> plots) {
+    private static Simulation.Result run(long seed, List<StrongKeyWorkload> workloads) {
         Scenario scenario =
-                Scenario.ofChanges(
-                        seed, seed % SHARE_OF_CHANGES == 0 ? CHANGES : 0, PlantedFault.NONE);
+                Scenario.withRingChanges(
+                        seed, seed % RING_CHANGES_ONE_IN == 0 ? CHANGES : 0, PlantedFault.NONE);
         return Simulation.runUntilHealing(
                 scenario,
                 (_, _, _) -> {},
-                director -> {
-                    plots.add(new StrongPlot(director.cluster()));
-                    plots.getLast().start();
+                script -> {
+                    workloads.add(new StrongKeyWorkload(script.cluster()));
+                    workloads.getLast().start();
                 });
     }
 
     @Test
-    void everyHistoryIsExplainedByAnOrder() {
+    void historiesAreLinearizable() {
         run(SEEDS);
     }
 
     @Test
     @Tag("ci")
-    void everyHistoryOfTheRemainingSeedsIsExplainedAndEveryEventOccurs() {
+    void historiesAreLinearizableAndEveryEventOccursForCiSeeds() {
         run(CI_SEEDS);
 
-        assertThat(seen).containsAll(CoverageTest.OF_STRONG_KEYS);
-        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
+        assertThat(observedEvents).containsAll(CoverageTest.STRONG_KEY_EVENTS);
+        assertThat(coverageEvents).contains(CoverageEvent.DISK_ROLLED_BACK);
     }
 
     @Test
     @Tag("long")
     @Tag("strong-keys")
-    void everyHistoryOfManySeedsIsExplainedByAnOrder() {
-        run(Seeds.ofLongRun(LONG_SEEDS));
+    void historiesAreLinearizableForManySeeds() {
+        run(Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
 
     @Test
-    void theSameSeedMakesTheSameRun() {
+    void sameSeedProducesSameTrace() {
         assertThat(run(15, new ArrayList<>()).traceHash())
                 .isEqualTo(run(15, new ArrayList<>()).traceHash());
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class TransactionClients {
 
     private static final int CLIENTS = 3;
-    private static final long LONGEST_NANOS = 4_000 * Scenario.MILLIS;
+    private static final long MAX_TIMEOUT_NANOS = 4_000 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
@@ -28,44 +28,55 @@ final class TransactionClients {
 
     void start() {
         for (int i = 0; i < CLIENTS; i++) {
-            think(null);
+            scheduleNextRequest(null);
         }
     }
 
-    private void think(TransactionHistory.@Nullable Asked last) {
-        cluster.schedule()
+    private void scheduleNextRequest(TransactionHistory.@Nullable TrackedRequest previous) {
+        cluster.scheduler()
                 .after(
-                        random.nextLong(1, 2 * cluster.scenario().thinkNanos()),
+                        random.nextLong(1, 2 * cluster.scenario().thinkTimeNanos()),
                         "a client of transactions",
-                        () -> act(last));
+                        () -> sendNextRequest(previous));
     }
 
-    private void act(TransactionHistory.@Nullable Asked last) {
+    private void sendNextRequest(TransactionHistory.@Nullable TrackedRequest previous) {
         if (cluster.isHealing()) {
             return;
         }
-        if (cluster.servers().isEmpty()) {
-            think(last);
+        if (cluster.servingProcesses().isEmpty()) {
+            scheduleNextRequest(previous);
             return;
         }
-        TransactionHistory.Asked asked =
-                last != null && last.isToRepeat() ? last : history.draw(random);
-        send(asked, random.nextLong(20 * Scenario.MILLIS, LONGEST_NANOS), _ -> think(asked));
+        TransactionHistory.TrackedRequest operation =
+                previous != null && previous.needsRetry()
+                        ? previous
+                        : history.nextRandomRequest(random);
+        send(
+                operation,
+                random.nextLong(20 * Scenario.MILLIS, MAX_TIMEOUT_NANOS),
+                _ -> scheduleNextRequest(operation));
     }
 
     /** Takes a snapshot, and tells whether that had an answer. */
-    void read(Consumer<Boolean> done) {
-        send(history.snapshot(), LONGEST_NANOS, done);
+    void read(Consumer<Boolean> onResult) {
+        send(history.snapshot(), MAX_TIMEOUT_NANOS, onResult);
     }
 
-    private void send(TransactionHistory.Asked asked, long timeoutNanos, Consumer<Boolean> done) {
-        SimulatedProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
-        ClientRequest request = new ClientRequest(cluster, process, asked.toString(), timeoutNanos);
-        asked.send(
+    private void send(
+            TransactionHistory.TrackedRequest operation,
+            long timeoutNanos,
+            Consumer<Boolean> onResult) {
+        SimulatedProcess process =
+                cluster.servingProcesses().get(random.nextInt(cluster.servingProcesses().size()));
+        ClientRequest request =
+                new ClientRequest(cluster, process, operation.toString(), timeoutNanos);
+        operation.send(
                 process.node().strongKeys(),
                 timeoutNanos,
-                request.answer(outcome -> done.accept(!(outcome instanceof Failure))));
-        request.ifNeverAnswered(() -> done.accept(false));
+                request.withResponseChecks(
+                        outcome -> onResult.accept(!(outcome instanceof Failure))));
+        request.onDeathWithoutResponse(() -> onResult.accept(false));
     }
 
     TransactionHistory history() {

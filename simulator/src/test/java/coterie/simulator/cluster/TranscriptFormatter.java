@@ -44,16 +44,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class TranscriptFormatter {
 
-    private final Map<Long, String> incarnations = new TreeMap<>();
+    private final Map<Long, String> incarnationNames = new TreeMap<>();
 
     /** Gives the incarnation of an actor its name, unless it has one. */
-    void named(NodeId node, Actor actor) {
-        if (!incarnations.containsKey(actor.incarnation())) {
-            long earlier =
-                    incarnations.values().stream()
+    void registerActor(NodeId node, Actor actor) {
+        if (!incarnationNames.containsKey(actor.incarnation())) {
+            long earlierCount =
+                    incarnationNames.values().stream()
                             .filter(name -> name.replace("'", "").equals(node.value()))
                             .count();
-            incarnations.put(actor.incarnation(), node + "'".repeat((int) earlier));
+            incarnationNames.put(actor.incarnation(), node + "'".repeat((int) earlierCount));
         }
     }
 
@@ -62,61 +62,62 @@ final class TranscriptFormatter {
             case PeerRequest.Read read ->
                     "Read " + read.key() + (read.withHints() ? ", hints as well" : "");
             case WriteRequest.Replicate replicate -> of(replicate);
-            case WriteRequest.Deliver deliver ->
-                    "Deliver " + deliver.key() + " " + of(deliver.record().siblings());
+            case WriteRequest.DeliverHint deliver ->
+                    "DeliverHint " + deliver.key() + " " + of(deliver.record().siblings());
             case WriteRequest.ForwardWrite write ->
                     "ForwardWrite "
                             + write.key()
                             + " "
-                            + NamedValues.name(((KeyWrite.Store) write.action()).value())
-                            + after(write.seen())
+                            + NamedValues.nameOf(((KeyWrite.Store) write.action()).value())
+                            + contextSuffix(write.context())
                             + ", N="
-                            + write.terms().n()
+                            + write.quorum().n()
                             + " W="
-                            + write.terms().count();
+                            + write.quorum().count();
             case PeerRequest.ListKeys list ->
                     "ListKeys " + list.bucket() + " of " + list.partition();
             case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
             case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
             case PeerRequest.Probe _ -> "Probe";
             case ReportRequest report -> "Report " + report.topic();
-            case RegisterRequest.Ask ask ->
-                    ask.request().getClass().getSimpleName() + " " + ask.key();
+            case RegisterRequest.AcceptorCall request ->
+                    request.request().getClass().getSimpleName() + " " + request.key();
             case RegisterRequest.Compare compare -> "compare " + compare.ballots();
-            case RegisterReply.Behind behind -> "behind in " + behind.keys();
+            case RegisterReply.StaleKeys staleKeys -> "behind in " + staleKeys.keys();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
             case RegisterReply.Registers page -> "Registers, " + page.registers().size();
             case RegisterRequest.ListRegisters(var keys) ->
                     "ListRegisters " + keys.bucket() + " of " + keys.partition();
             case RegisterReply.Listed page -> "Listed, " + page.entries().size();
             case RegisterRequest.Propose propose -> "Propose " + propose.key();
-            case RegisterReply.AcceptorResponse said -> said.answer().getClass().getSimpleName();
-            case RegisterReply.ProposeReply settled -> settled.outcome().getClass().getSimpleName();
+            case RegisterReply.AcceptorResponse response ->
+                    response.result().getClass().getSimpleName();
+            case RegisterReply.ProposeReply reply -> reply.outcome().getClass().getSimpleName();
             case RepairRequest<?> repair -> of(repair);
-            case PeerReply.ReadReply held ->
+            case PeerReply.ReadReply reply ->
                     "HeldReply "
-                            + of(held.record().siblings())
+                            + of(reply.record().siblings())
                             + ", copies "
-                            + held.record().copies()
-                            + (held.verified() ? "" : ", unverified");
+                            + reply.record().replicaCount()
+                            + (reply.verified() ? "" : ", unverified");
             case PeerReply.Stored _ -> "Stored";
-            case PeerReply.Delivered delivered ->
-                    "Delivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
-            case PeerReply.Forwarded forwarded -> "Forwarded " + of(forwarded.outcome());
+            case PeerReply.HintDelivered delivered ->
+                    "HintDelivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
+            case PeerReply.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
             case PeerReply.Keys keys -> "Keys, " + keys.keys().size() + " of them";
             case WriteRequest.ReplicateDelta _,
                     FeedPeerRequest<?> _,
                     PeerReply.ChangePage _,
-                    PeerReply.Stamped _,
-                    PeerReply.Present _,
+                    PeerReply.StampsReply _,
+                    PeerReply.Ack _,
                     PeerReply.TraceSteps _,
-                    PeerReply.Reported _,
+                    PeerReply.ReportReply _,
                     Gossip _ ->
                     message.getClass().getSimpleName();
 
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
-            case LeaseGrant grant -> "LeaseGrant" + (grant.given() ? "" : ", none");
+            case LeaseGrant grant -> "LeaseGrant" + (grant.isGranted() ? "" : ", none");
             case PositionReport _ -> "Position";
             case WitnessRequest _ -> "Remember";
             case WitnessReply _ -> "Remembered";
@@ -131,7 +132,7 @@ final class TranscriptFormatter {
                 + " "
                 + of(replicate.record().siblings())
                 + ", copies "
-                + replicate.record().copies()
+                + replicate.record().replicaCount()
                 + (replicate.hintFor() == null ? "" : ", a hint for " + replicate.hintFor());
     }
 
@@ -145,7 +146,7 @@ final class TranscriptFormatter {
                             + node.index()
                             + partition
                             + ", copies ≥ "
-                            + node.minCopies();
+                            + node.minReplicaCount();
             case RepairRequest.LeafVersions leaves ->
                     "LeafVersions "
                             + leaves.leaves().first()
@@ -165,17 +166,17 @@ final class TranscriptFormatter {
                             + collect.phase()
                             + ": "
                             + collect.tombstones().stream()
-                                    .map(one -> one.expected().key().toString())
+                                    .map(purge -> purge.expected().key().toString())
                                     .collect(Collectors.joining(" "));
-            case RepairRequest.VerifiedWithAll asked ->
-                    "VerifiedWithAll" + partition + " within " + asked.withinMillis() + " ms";
+            case RepairRequest.VerifiedWithAll query ->
+                    "VerifiedWithAll" + partition + " within " + query.withinMillis() + " ms";
             case RepairRequest.FetchRecords fetch ->
                     "FetchRecords"
                             + partition
                             + ", copies "
-                            + fetch.minCopies()
+                            + fetch.minReplicaCount()
                             + "…"
-                            + fetch.maxCopies()
+                            + fetch.maxReplicaCount()
                             + (fetch.after() == null ? "" : " after " + fetch.after());
             case RepairRequest.FindMissing find ->
                     "FindMissing"
@@ -202,46 +203,44 @@ final class TranscriptFormatter {
                                     .map(version -> version.key().toString())
                                     .collect(Collectors.joining(" ", "[", "]"));
             case RepairReply.Rehashed _ -> "Rehashed";
-            case RepairReply.Totals named -> "Totals, " + named.totals().size();
-            case RepairReply.Collected collected -> "Collected " + collected.which();
+            case RepairReply.Totals totals -> "Totals, " + totals.totals().size();
+            case RepairReply.Collected collected -> "Collected " + collected.indexes();
             case RepairReply.Verified verified ->
-                    verified.withAll() ? "Verified" : "Verified not with all";
+                    verified.isVerified() ? "Verified" : "Verified not with all";
             case RepairReply.Records records ->
                     "Records of "
                             + records.records().stream()
                                     .map(record -> record.key().toString())
                                     .collect(Collectors.joining(" ", "[", "]"));
-            case RepairReply.Missing missing -> "Missing " + missing.which();
+            case RepairReply.Missing missing -> "Missing " + missing.indexes();
         };
     }
 
     String of(WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Written written ->
-                    "Written " + of(written.context()) + of(written.evidence(), "W");
-            case WriteOutcome.Refused rejected -> "Refused " + rejected.reason();
+                    "Written " + of(written.context()) + of(written.receipt(), "W");
+            case WriteOutcome.Rejected rejected -> "Refused " + rejected.reason();
             case Failure failure -> of(failure);
         };
     }
 
     String of(ReadOutcome outcome) {
         return switch (outcome) {
-            case ReadOutcome.Read read -> "Read " + of(read.siblings()) + of(read.evidence(), "R");
+            case ReadOutcome.Read read -> "Read " + of(read.siblings()) + of(read.receipt(), "R");
             case Failure failure -> of(failure);
         };
     }
 
-    private static String of(QuorumReceipt evidence, String letter) {
+    private static String of(QuorumReceipt receipt, String quorumName) {
         return ", by "
-                + evidence.replicas().stream()
-                        .map(Target::toString)
-                        .collect(Collectors.joining(" "))
+                + receipt.replicas().stream().map(Target::toString).collect(Collectors.joining(" "))
                 + " for "
-                + letter
+                + quorumName
                 + "="
-                + evidence.required()
+                + receipt.required()
                 + ", coordinator "
-                + evidence.coordinator();
+                + receipt.coordinator();
     }
 
     private static String of(Failure failure) {
@@ -264,7 +263,8 @@ final class TranscriptFormatter {
             return "nothing";
         }
         return siblings.values().stream()
-                        .map(sibling -> NamedValues.name(sibling.value()) + "@" + of(sibling.dot()))
+                        .map(sibling ->
+                                NamedValues.nameOf(sibling.value()) + "@" + of(sibling.dot()))
                         .collect(Collectors.joining(" "))
                 + " "
                 + of(siblings.context());
@@ -272,15 +272,17 @@ final class TranscriptFormatter {
 
     String of(CausalContext context) {
         return Stream.concat(
-                        context.vector().stream().map(top -> of(top.actor()) + "≤" + top.counter()),
-                        context.singles().stream().map(this::of))
+                        context.vector().stream()
+                                .map(highestDot ->
+                                        of(highestDot.actor()) + "≤" + highestDot.counter()),
+                        context.singleDots().stream().map(this::of))
                 .sorted()
                 .collect(Collectors.joining(" ", "{", "}"));
     }
 
     /** With what context a client writes. */
-    String after(@Nullable CausalContext seen) {
-        return seen == null ? "" : " after " + of(seen);
+    String contextSuffix(@Nullable CausalContext context) {
+        return context == null ? "" : " after " + of(context);
     }
 
     private String of(Dot dot) {
@@ -288,6 +290,6 @@ final class TranscriptFormatter {
     }
 
     private String of(Actor actor) {
-        return incarnations.getOrDefault(actor.incarnation(), "?") + "." + actor.birth();
+        return incarnationNames.getOrDefault(actor.incarnation(), "?") + "." + actor.firstCounter();
     }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AllOrNothingTest {
 
     /** More lines than any healthy run has. */
-    private static final int MOMENTS = 14;
+    private static final int FAILURE_POINTS = 14;
 
     @ParameterizedTest
     @CsvSource({
@@ -25,12 +25,15 @@ class AllOrNothingTest {
         "TRANSACTIONS, COORDINATOR_DIES, ALL NOTHING",
         "TRANSACTIONS, PARTITION, ALL NOTHING"
     })
-    void twoPhasesBlockThreeSplitAndOursDoesNeither(
-            CommitDemo.Protocol protocol, CommitDemo.CoordinatorFailure trouble, String verdicts) {
-        Stream<String> found =
-                IntStream.rangeClosed(1, MOMENTS)
-                        .mapToObj(moment -> new CommitDemo(trouble, moment).run(protocol).name());
+    void onlyTwoPhaseCommitCanBlockAndOnlyThreePhaseCommitCanBreakAtomicity(
+            CommitDemo.Protocol protocol,
+            CommitDemo.CoordinatorFailure failure,
+            String expectedVerdicts) {
+        Stream<String> actualVerdicts =
+                IntStream.rangeClosed(1, FAILURE_POINTS)
+                        .mapToObj(failAfterLines ->
+                                new CommitDemo(failure, failAfterLines).run(protocol).name());
 
-        assertThat(found).containsOnly(verdicts.split(" ", -1));
+        assertThat(actualVerdicts).containsOnly(expectedVerdicts.split(" ", -1));
     }
 }

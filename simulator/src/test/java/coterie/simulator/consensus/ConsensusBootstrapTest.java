@@ -18,104 +18,104 @@ class ConsensusBootstrapTest {
     private final LogProtocol protocol;
 
     private final VirtualTime time = new VirtualTime();
-    private final ConsensusChecker judge = new ConsensusChecker(time::nanos);
+    private final ConsensusChecker checker = new ConsensusChecker(time::nanos);
 
     ConsensusBootstrapTest(LogProtocol protocol) {
         this.protocol = protocol;
     }
 
-    private ConsensusCluster initialMembers(int number, ConsensusFault fault) {
+    private ConsensusCluster newCluster(int initialMembers, ConsensusFault fault) {
         ConsensusCluster cluster =
                 new ConsensusCluster(
                         protocol,
                         time,
-                        number,
+                        initialMembers,
                         0,
                         ConsensusScenario.SETTINGS,
                         fault,
                         new SplittableRandom(1),
-                        judge);
-        cluster.network(0, ConsensusScenario.MILLIS, 2 * ConsensusScenario.MILLIS);
+                        checker);
+        cluster.configureNetwork(0, ConsensusScenario.MILLIS, 2 * ConsensusScenario.MILLIS);
         return cluster;
     }
 
-    private void pass(long millis) {
-        time.pass(millis);
+    private void advanceMillis(long millis) {
+        time.advanceMillis(millis);
     }
 
     private static void propose(ConsensusHost host, String command) {
-        host.propose(node -> new Entry.Command(node.nextId(), Bytes.ofText(command)), 1);
+        host.propose(node -> new Entry.Command(node.newProposalId(), Bytes.ofText(command)), 1);
     }
 
-    private static boolean mayVote(ConsensusHost host) {
+    private static boolean canVote(ConsensusHost host) {
         LogNode node = host.node();
-        return node != null && node.mayVote();
+        return node != null && node.canVote();
     }
 
     /** n1 and n2 choose while n3 has never been up; then n2 forgets it, and meets n3 alone. */
-    private ConsensusCluster chosenAndForgotten(ConsensusFault fault) {
-        ConsensusCluster cluster = initialMembers(3, fault);
+    private ConsensusCluster proposeThenWipeVoter(ConsensusFault fault) {
+        ConsensusCluster cluster = newCluster(3, fault);
         cluster.host(1).start();
         cluster.host(2).start();
-        pass(4_000);
+        advanceMillis(4_000);
         propose(cluster.host(1), "x");
-        pass(1_000);
+        advanceMillis(1_000);
         cluster.host(1).crash();
         cluster.host(2).crash();
         cluster.host(2).wipe();
         cluster.host(2).start();
         cluster.host(3).start();
-        pass(6_000);
+        advanceMillis(6_000);
         return cluster;
     }
 
     @Test
-    void whatTwoOfThreeChoseCouldBeChosenAgainHadTheThirdNotBeenAsked() {
-        chosenAndForgotten(ConsensusFault.SKIPS_ENROLMENT);
+    void withoutEnrolmentAWipedVoterCausesTwoDecisionsInOneSlot() {
+        proposeThenWipeVoter(ConsensusFault.SKIPS_ENROLMENT);
 
-        assertThat(judge.broken()).contains(ConsensusRule.ONE_DECISION_PER_SLOT);
+        assertThat(checker.violatedRules()).contains(ConsensusRule.ONE_DECISION_PER_SLOT);
     }
 
     @Test
-    void noInitialMemberVotesBeforeEnoughOthersHaveMetIt() {
-        ConsensusCluster cluster = chosenAndForgotten(ConsensusFault.NONE);
+    void initialMemberCannotVoteUntilEnoughOthersHaveEnrolledIt() {
+        ConsensusCluster cluster = proposeThenWipeVoter(ConsensusFault.NONE);
 
-        assertThat(judge.violations()).isEmpty();
-        assertThat(cluster.hosts()).noneMatch(ConsensusBootstrapTest::mayVote);
+        assertThat(checker.violations()).isEmpty();
+        assertThat(cluster.hosts()).noneMatch(ConsensusBootstrapTest::canVote);
 
         cluster.host(1).start();
-        pass(6_000);
+        advanceMillis(6_000);
 
-        assertThat(judge.violations()).isEmpty();
-        assertThat(cluster.hosts()).allMatch(ConsensusBootstrapTest::mayVote);
+        assertThat(checker.violations()).isEmpty();
+        assertThat(cluster.hosts()).allMatch(ConsensusBootstrapTest::canVote);
     }
 
     @Test
-    void onceAllHaveMetTwoOfThreeAreEnough() {
-        ConsensusCluster cluster = initialMembers(3, ConsensusFault.NONE);
+    void twoOfThreeVotersSufficeAfterBootstrap() {
+        ConsensusCluster cluster = newCluster(3, ConsensusFault.NONE);
         cluster.hosts().forEach(ConsensusHost::start);
-        pass(4_000);
+        advanceMillis(4_000);
         cluster.host(3).crash();
 
         propose(cluster.host(2), "x");
-        pass(4_000);
+        advanceMillis(4_000);
 
-        assertThat(cluster.host(1).ledger().lines()).isEqualTo("2 x\n");
+        assertThat(cluster.host(1).stateMachine().appliedCommands()).isEqualTo("2 x\n");
     }
 
     @Test
-    void oneInitialMemberAloneAndFourOfFiveBeginAtOnce() {
-        ConsensusCluster alone = initialMembers(1, ConsensusFault.NONE);
-        alone.host(1).start();
-        pass(4_000);
-        assertThat(mayVote(alone.host(1))).isTrue();
+    void bootstrapNeedsOneOfOneOrFourOfFiveMembers() {
+        ConsensusCluster singleNode = newCluster(1, ConsensusFault.NONE);
+        singleNode.host(1).start();
+        advanceMillis(4_000);
+        assertThat(canVote(singleNode.host(1))).isTrue();
 
-        ConsensusCluster five = initialMembers(5, ConsensusFault.NONE);
-        five.hosts().subList(0, 3).forEach(ConsensusHost::start);
-        pass(4_000);
-        assertThat(five.hosts()).noneMatch(ConsensusBootstrapTest::mayVote);
-        five.host(4).start();
-        pass(4_000);
-        assertThat(five.hosts().subList(0, 4)).allMatch(ConsensusBootstrapTest::mayVote);
+        ConsensusCluster fiveNodes = newCluster(5, ConsensusFault.NONE);
+        fiveNodes.hosts().subList(0, 3).forEach(ConsensusHost::start);
+        advanceMillis(4_000);
+        assertThat(fiveNodes.hosts()).noneMatch(ConsensusBootstrapTest::canVote);
+        fiveNodes.host(4).start();
+        advanceMillis(4_000);
+        assertThat(fiveNodes.hosts().subList(0, 4)).allMatch(ConsensusBootstrapTest::canVote);
     }
 }

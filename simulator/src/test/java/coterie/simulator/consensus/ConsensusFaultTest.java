@@ -22,95 +22,106 @@ class ConsensusFaultTest {
      * Takes an order of starts that hardly comes by chance: {@code ConsensusBootstrapTest} makes
      * it.
      */
-    private static final ConsensusFault SEEN_ELSEWHERE = ConsensusFault.SKIPS_ENROLMENT;
+    private static final ConsensusFault COVERED_BY_BOOTSTRAP_TEST = ConsensusFault.SKIPS_ENROLMENT;
 
     /** A mistake, and the rule that it must be seen to break. */
-    record Pair(LogProtocol protocol, ConsensusFault fault, ConsensusRule rule) {
-        Pair(ConsensusFault fault, ConsensusRule rule) {
+    record FaultCase(LogProtocol protocol, ConsensusFault fault, ConsensusRule rule) {
+        FaultCase(ConsensusFault fault, ConsensusRule rule) {
             this(LogProtocol.PAXOS, fault, rule);
         }
     }
 
-    static Stream<Pair> pairs() {
+    static Stream<FaultCase> faultCases() {
         return Stream.of(
-                new Pair(ConsensusFault.FORGETS_PROMISE, ConsensusRule.NO_NODE_BREAKS),
-                new Pair(ConsensusFault.FORGETS_VOTE, ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(ConsensusFault.VOTES_WHEN_WIPED, ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(ConsensusFault.ACCEPTS_BELOW_PROMISE, ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(ConsensusFault.IGNORES_ACCEPTED, ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(ConsensusFault.SENDS_BEFORE_PERSIST, ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(ConsensusFault.CONFIRMS_ALWAYS, ConsensusRule.NO_LEADER_IS_DECEIVED),
-                new Pair(ConsensusFault.FORGETS_RECENT, ConsensusRule.APPLIED_ONCE),
-                new Pair(ConsensusFault.MISHEARS, ConsensusRule.STATES_AGREE),
-                new Pair(ConsensusFault.DENIES_UNKNOWN, ConsensusRule.OUTCOMES_ARE_TRUE),
-                new Pair(ConsensusFault.LOSES_PREPARE, ConsensusRule.PROGRESS_IS_MADE),
-                new Pair(
+                new FaultCase(ConsensusFault.FORGETS_PROMISE, ConsensusRule.NO_NODE_THROWS),
+                new FaultCase(ConsensusFault.FORGETS_VOTE, ConsensusRule.ONE_DECISION_PER_SLOT),
+                new FaultCase(ConsensusFault.VOTES_WHEN_WIPED, ConsensusRule.ONE_DECISION_PER_SLOT),
+                new FaultCase(
+                        ConsensusFault.ACCEPTS_BELOW_PROMISE, ConsensusRule.ONE_DECISION_PER_SLOT),
+                new FaultCase(ConsensusFault.IGNORES_ACCEPTED, ConsensusRule.ONE_DECISION_PER_SLOT),
+                new FaultCase(
+                        ConsensusFault.SENDS_BEFORE_PERSIST, ConsensusRule.ONE_DECISION_PER_SLOT),
+                new FaultCase(
+                        ConsensusFault.CONFIRMS_ALWAYS, ConsensusRule.CONFIRMED_LEADER_IS_CURRENT),
+                new FaultCase(
+                        ConsensusFault.SNAPSHOT_OMITS_PROPOSAL_IDS, ConsensusRule.APPLIED_ONCE),
+                new FaultCase(ConsensusFault.LEARNS_WRONG_ENTRY, ConsensusRule.STATES_AGREE),
+                new FaultCase(
+                        ConsensusFault.REPORTS_UNKNOWN_AS_INEFFECTIVE,
+                        ConsensusRule.REPORTED_OUTCOMES_ARE_CORRECT),
+                new FaultCase(ConsensusFault.LOSES_PREPARE, ConsensusRule.PROGRESS_IS_MADE),
+                new FaultCase(
                         LogProtocol.RAFT,
                         ConsensusFault.RAFT_VOTES_TWICE,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.RAFT,
-                        ConsensusFault.RAFT_VOTES_FOR_SHORTER,
+                        ConsensusFault.RAFT_VOTES_FOR_STALE_CANDIDATE,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.RAFT,
                         ConsensusFault.RAFT_FORGETS_ITEMS,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.RAFT,
                         ConsensusFault.RAFT_COMMITS_ON_RECEIPT,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.ZAB,
                         ConsensusFault.ZAB_IGNORES_RECENCY,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.ZAB,
                         ConsensusFault.ZAB_PROMISES_TWICE,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.ZAB,
                         ConsensusFault.ZAB_EPOCH_WITHOUT_HISTORY,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.ZAB,
                         ConsensusFault.ZAB_FORGETS_PROPOSALS,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.ZAB,
                         ConsensusFault.ZAB_FOLLOWS_OLD_EPOCH,
                         ConsensusRule.ONE_DECISION_PER_SLOT),
-                new Pair(
+                new FaultCase(
                         LogProtocol.ZAB,
                         ConsensusFault.ZAB_DELIVERS_ALL,
                         ConsensusRule.ONE_DECISION_PER_SLOT));
     }
 
     @ParameterizedTest
-    @MethodSource("pairs")
+    @MethodSource("faultCases")
     @Tag("ci")
-    void isFoundByItsChecker(Pair pair) {
+    void plantedFaultViolatesItsRule(FaultCase faultCase) {
         for (long seed = 1; seed <= SEEDS; seed++) {
-            if (ConsensusSimulation.run(ConsensusScenario.of(pair.protocol(), seed, pair.fault()))
-                    .broken()
-                    .contains(pair.rule())) {
-                ConsensusSimulation.Result sound =
+            if (ConsensusSimulation.run(
+                            ConsensusScenario.of(faultCase.protocol(), seed, faultCase.fault()))
+                    .violatedRules()
+                    .contains(faultCase.rule())) {
+                ConsensusSimulation.Result control =
                         ConsensusSimulation.run(
-                                ConsensusScenario.of(pair.protocol(), seed, ConsensusFault.NONE));
-                assertThat(sound.violations()).as("seed %d without it", seed).isEmpty();
+                                ConsensusScenario.of(
+                                        faultCase.protocol(), seed, ConsensusFault.NONE));
+                assertThat(control.violations()).as("seed %d without it", seed).isEmpty();
                 return;
             }
         }
-        assertThat(false).as("%s within %d seeds", pair, SEEDS).isTrue();
+        assertThat(false).as("%s within %d seeds", faultCase, SEEDS).isTrue();
     }
 
     @Test
-    void aLeaderThatCommitsByCountingAnOldItemIsContradictedInFigure8() {
+    void committingItemOfEarlierTermViolatesSafetyInRaftFigure8() {
         for (ConsensusFault fault :
                 List.of(ConsensusFault.NONE, ConsensusFault.RAFT_COMMITS_OLD_TERM)) {
             ConsensusTranscript cluster = new ConsensusTranscript(LogProtocol.RAFT, 3, 0, 1, fault);
             ConsensusDemos.figure8(cluster);
-            assertThat(cluster.judge().broken().contains(ConsensusRule.ONE_DECISION_PER_SLOT))
+            assertThat(
+                            cluster.checker()
+                                    .violatedRules()
+                                    .contains(ConsensusRule.ONE_DECISION_PER_SLOT))
                     .isEqualTo(fault != ConsensusFault.NONE);
         }
     }
@@ -119,43 +130,43 @@ class ConsensusFaultTest {
      * A leader that is cut off usually gives up before another is elected; servers that restart
      * elect one sooner.
      */
-    private static Set<ConsensusRule> brokenWhenADeposedLeaderComesBack(
+    private static Set<ConsensusRule> rulesViolatedWhenDeposedLeaderReturns(
             long seed, ConsensusFault fault) {
         ConsensusTranscript cluster = new ConsensusTranscript(LogProtocol.RAFT, 3, 0, seed, fault);
-        cluster.host(1).confirm();
-        cluster.pass(5);
-        cluster.cutOff(1);
+        cluster.host(1).confirmLeadership();
+        cluster.advanceMillis(5);
+        cluster.isolate(1);
         for (ConsensusHost host : List.of(cluster.host(2), cluster.host(3))) {
             host.crash();
             host.start();
         }
-        int next = cluster.awaitLead(2, 3);
-        cluster.propose(next, "y");
-        cluster.pass(50);
-        cluster.host(next).crash();
+        int newLeader = cluster.awaitLeader(2, 3);
+        cluster.propose(newLeader, "y");
+        cluster.advanceMillis(50);
+        cluster.host(newLeader).crash();
         cluster.heal();
         cluster.propose(1, "x");
-        cluster.pass(50);
-        return cluster.judge().broken();
+        cluster.advanceMillis(50);
+        return cluster.checker().violatedRules();
     }
 
     @Test
-    void aFollowerOfAnOldTermLetsADeposedLeaderDecide() {
+    void followerThatAcceptsOldTermLetsDeposedLeaderDecide() {
         assertThat(LongStream.range(0, 20))
                 .allMatch(seed ->
-                        brokenWhenADeposedLeaderComesBack(seed, ConsensusFault.NONE).isEmpty())
+                        rulesViolatedWhenDeposedLeaderReturns(seed, ConsensusFault.NONE).isEmpty())
                 .anyMatch(seed ->
-                        brokenWhenADeposedLeaderComesBack(
+                        rulesViolatedWhenDeposedLeaderReturns(
                                         seed, ConsensusFault.RAFT_FOLLOWS_OLD_TERM)
                                 .contains(ConsensusRule.ONE_DECISION_PER_SLOT));
     }
 
     @Test
-    void everyRuleAndEveryMistakeHasItsTest() {
-        Set<ConsensusRule> rules = pairs().map(Pair::rule).collect(Collectors.toSet());
-        Set<ConsensusFault> faults = pairs().map(Pair::fault).collect(Collectors.toSet());
+    void everyRuleAndEveryFaultHasATestCase() {
+        Set<ConsensusRule> rules = faultCases().map(FaultCase::rule).collect(Collectors.toSet());
+        Set<ConsensusFault> faults = faultCases().map(FaultCase::fault).collect(Collectors.toSet());
         faults.add(ConsensusFault.NONE);
-        faults.add(SEEN_ELSEWHERE);
+        faults.add(COVERED_BY_BOOTSTRAP_TEST);
         faults.add(ConsensusFault.RAFT_COMMITS_OLD_TERM);
         faults.add(ConsensusFault.RAFT_FOLLOWS_OLD_TERM);
 

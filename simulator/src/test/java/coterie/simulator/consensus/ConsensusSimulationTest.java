@@ -13,11 +13,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ConsensusSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 100);
-    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(1_500);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(1_500);
     private static final int LONG_SEEDS = 20_000;
 
     /** What no correct node does: {@code PaxosNodeTest} does it. */
-    private static final Set<LogEvent> SEEN_ELSEWHERE =
+    private static final Set<LogEvent> COVERED_BY_OTHER_TESTS =
             EnumSet.of(
                     LogEvent.FORGED_BALLOT,
                     LogEvent.FORGED_PROPOSAL,
@@ -30,10 +30,11 @@ class ConsensusSimulationTest {
      * Two of three voters lose their disks there, and only the second knew that the first was
      * admitted again. Such a cluster has to stop, and to be recovered.
      */
-    private static final Set<Long> TWO_DISKS_LOST = Set.of(10_874L, 15_793L, 18_369L, 18_814L);
+    private static final Set<Long> SEEDS_WITH_TWO_LOST_DISKS =
+            Set.of(10_874L, 15_793L, 18_369L, 18_814L);
 
     /** What Raft and ZAB do not count. */
-    private static final Set<LogEvent> OF_PAXOS =
+    private static final Set<LogEvent> PAXOS_ONLY_EVENTS =
             EnumSet.of(
                     LogEvent.UNADMITTED_VOTE,
                     LogEvent.CAMPAIGN_FAILED,
@@ -46,22 +47,23 @@ class ConsensusSimulationTest {
     @Tag("long")
     @Tag("consensus")
     void everyRuleHoldsOverManySeeds(LogProtocol protocol) {
-        for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
-            boolean isLost = protocol == LogProtocol.PAXOS && TWO_DISKS_LOST.contains(seed);
+        for (long seed : Seeds.fromPropertyOrFirst(LONG_SEEDS)) {
+            boolean isMajorityLost =
+                    protocol == LogProtocol.PAXOS && SEEDS_WITH_TWO_LOST_DISKS.contains(seed);
             assertThat(
                             ConsensusSimulation.run(
                                             ConsensusScenario.of(
                                                     protocol, seed, ConsensusFault.NONE))
-                                    .broken())
+                                    .violatedRules())
                     .as("seed %d", seed)
-                    .isEqualTo(isLost ? Set.of(ConsensusRule.PROGRESS_IS_MADE) : Set.of());
+                    .isEqualTo(isMajorityLost ? Set.of(ConsensusRule.PROGRESS_IS_MADE) : Set.of());
         }
     }
 
     /** A founder that had not enrolled yet was left out, and another one lost its disk. */
     @ParameterizedTest
     @EnumSource
-    void aSilentInitialMemberIsAdmittedWithTheOthers(LogProtocol protocol) {
+    void lateEnrollingInitialMemberIsAdmittedWithTheOthers(LogProtocol protocol) {
         assertThat(
                         ConsensusSimulation.run(
                                         ConsensusScenario.of(protocol, 4_897, ConsensusFault.NONE))
@@ -78,10 +80,10 @@ class ConsensusSimulationTest {
     @ParameterizedTest
     @EnumSource
     @Tag("ci")
-    void everyRuleHoldsAndEveryEventOccursInTheRemainingSeeds(LogProtocol protocol) {
-        Set<LogEvent> expected = EnumSet.complementOf(EnumSet.copyOf(SEEN_ELSEWHERE));
+    void everyRuleHoldsAndEveryEventOccursForCiSeeds(LogProtocol protocol) {
+        Set<LogEvent> expected = EnumSet.complementOf(EnumSet.copyOf(COVERED_BY_OTHER_TESTS));
         if (protocol != LogProtocol.PAXOS) {
-            expected.removeAll(OF_PAXOS);
+            expected.removeAll(PAXOS_ONLY_EVENTS);
         }
 
         assertThat(runTwice(protocol, CI_SEEDS)).containsAll(expected);
@@ -89,19 +91,19 @@ class ConsensusSimulationTest {
 
     /** Returns the events that occurred. */
     private static Set<LogEvent> runTwice(LogProtocol protocol, Seeds seeds) {
-        Set<LogEvent> seen = EnumSet.noneOf(LogEvent.class);
+        Set<LogEvent> observedEvents = EnumSet.noneOf(LogEvent.class);
         long slots = 0;
         for (long seed : seeds) {
             ConsensusScenario scenario = ConsensusScenario.of(protocol, seed, ConsensusFault.NONE);
             ConsensusSimulation.Result result = ConsensusSimulation.run(scenario);
-            ConsensusSimulation.Result again = ConsensusSimulation.run(scenario);
+            ConsensusSimulation.Result replay = ConsensusSimulation.run(scenario);
 
             assertThat(result.violations()).as("seed %d: %s", seed, scenario).isEmpty();
-            assertThat(again.hash()).as("seed %d", seed).isEqualTo(result.hash());
-            seen.addAll(result.events());
+            assertThat(replay.hash()).as("seed %d", seed).isEqualTo(result.hash());
+            observedEvents.addAll(result.events());
             slots += result.slots();
         }
         assertThat(slots).isGreaterThan(10 * seeds.count());
-        return seen;
+        return observedEvents;
     }
 }

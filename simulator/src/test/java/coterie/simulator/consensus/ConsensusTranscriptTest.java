@@ -10,20 +10,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** What nodes say to each other, held against the files in {@code transcripts/}. */
 class ConsensusTranscriptTest {
-    static List<ProtocolDemo> scripts() {
+    static List<ProtocolDemo> demos() {
         return ProtocolDemo.all();
     }
 
     @ParameterizedTest
-    @MethodSource("scripts")
-    void eachScenarioIsAsItsFileSays(ProtocolDemo script) throws IOException {
-        String text = script.run().apply(script.seed()).transcript();
+    @MethodSource("demos")
+    void transcriptMatchesGoldenFile(ProtocolDemo demo) throws IOException {
+        String text = demo.run().apply(demo.seed()).transcript();
 
-        Golden.check(ConsensusTranscriptTest.class, "transcripts/" + script + ".txt", text);
-        if (script.scenario().equals("duel")) {
+        Golden.check(ConsensusTranscriptTest.class, "transcripts/" + demo + ".txt", text);
+        if (demo.scenario().equals("duel")) {
             assertThat(text)
                     .contains(
-                            switch (script.protocol()) {
+                            switch (demo.protocol()) {
                                 case "basic-paxos" -> "nothing is learned";
                                 case "zab" -> "promised to another";
                                 default -> "BALLOT_REFUSED";
@@ -32,12 +32,12 @@ class ConsensusTranscriptTest {
     }
 
     @ParameterizedTest
-    @MethodSource("scripts")
-    void withAnySeedOnlyALeaseWithoutATokenBreaks(ProtocolDemo script) {
+    @MethodSource("demos")
+    void onlyLeaseDemosWithoutFencingTokenViolateSafety(ProtocolDemo demo) {
         for (long seed = 0; seed < 30; seed++) {
-            assertThat(script.run().apply(seed).transcript().contains("BROKEN"))
+            assertThat(demo.run().apply(seed).transcript().contains("BROKEN"))
                     .as("seed %d", seed)
-                    .isEqualTo(script.toString().matches("lease/(pause|drift)"));
+                    .isEqualTo(demo.toString().matches("lease/(pause|drift)"));
         }
     }
 }

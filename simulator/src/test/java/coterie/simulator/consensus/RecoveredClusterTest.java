@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class RecoveredClusterTest {
 
     private final VirtualTime time = new VirtualTime();
-    private final ConsensusChecker judge = new ConsensusChecker(time::nanos);
+    private final ConsensusChecker checker = new ConsensusChecker(time::nanos);
     private final ConsensusCluster cluster =
             new ConsensusCluster(
                     LogProtocol.PAXOS,
@@ -32,18 +32,18 @@ class RecoveredClusterTest {
                     ConsensusScenario.SETTINGS,
                     ConsensusFault.NONE,
                     new SplittableRandom(1),
-                    judge);
+                    checker);
 
-    private void pass(long millis) {
-        time.pass(millis);
+    private void advanceMillis(long millis) {
+        time.advanceMillis(millis);
     }
 
     private void propose(int number, String command) {
         cluster.host(number)
                 .propose(
-                        node -> new Entry.Command(node.nextId(), Bytes.ofText(command)),
+                        node -> new Entry.Command(node.newProposalId(), Bytes.ofText(command)),
                         2_000 * ConsensusScenario.MILLIS);
-        pass(2_000);
+        advanceMillis(2_000);
     }
 
     private void recover(ConsensusHost... survivors) {
@@ -62,33 +62,33 @@ class RecoveredClusterTest {
     }
 
     @Test
-    void survivorsGoOnAndTheDeadFollowThemWhenTheyComeBack() {
-        cluster.network(0, ConsensusScenario.MILLIS, 2 * ConsensusScenario.MILLIS);
+    void survivorsContinueAndReturningNodesAdoptTheRecoveredLog() {
+        cluster.configureNetwork(0, ConsensusScenario.MILLIS, 2 * ConsensusScenario.MILLIS);
         cluster.hosts().forEach(ConsensusHost::start);
-        pass(4_000);
+        advanceMillis(4_000);
         propose(1, "before");
-        List<ConsensusHost> dead = cluster.hosts().subList(2, 5);
-        dead.forEach(ConsensusHost::crash);
+        List<ConsensusHost> lostHosts = cluster.hosts().subList(2, 5);
+        lostHosts.forEach(ConsensusHost::crash);
         propose(1, "too-few");
-        assertThat(cluster.host(1).ledger().lines()).isEqualTo("2 before\n");
+        assertThat(cluster.host(1).stateMachine().appliedCommands()).isEqualTo("2 before\n");
 
         recover(cluster.host(1), cluster.host(2));
-        pass(4_000);
+        advanceMillis(4_000);
         propose(2, "after");
-        dead.forEach(ConsensusHost::start);
-        pass(6_000);
+        lostHosts.forEach(ConsensusHost::start);
+        advanceMillis(6_000);
         propose(5, "together");
-        pass(4_000);
+        advanceMillis(4_000);
 
-        String lines = cluster.host(1).ledger().lines();
+        String lines = cluster.host(1).stateMachine().appliedCommands();
         assertThat(lines).startsWith("2 before\n").contains("after").endsWith("together\n");
         for (ConsensusHost host : cluster.hosts()) {
             LogNode node = Objects.requireNonNull(host.node());
-            assertThat(host.ledger().lines()).isEqualTo(lines);
+            assertThat(host.stateMachine().appliedCommands()).isEqualTo(lines);
             assertThat(node.generation().number()).isEqualTo(2);
             assertThat(node.voters().nodes())
                     .containsExactlyElementsOf(cluster.members.subList(0, 2));
         }
-        assertThat(judge.events()).contains(LogEvent.GENERATION_ADOPTED);
+        assertThat(checker.events()).contains(LogEvent.GENERATION_ADOPTED);
     }
 }

@@ -12,7 +12,7 @@ public final class Input {
 
     private final ByteBuffer buffer;
     private final int end;
-    private int at;
+    private int position;
 
     /** Reads a part of an array. */
     public Input(byte[] bytes, int offset, int length) {
@@ -30,46 +30,46 @@ public final class Input {
             throw new IllegalArgumentException("the buffer is not big-endian");
         }
         this.buffer = buffer;
-        this.at = buffer.position();
+        this.position = buffer.position();
         this.end = buffer.limit();
     }
 
-    private int take(int bytes) throws MalformedException {
-        if (bytes < 0 || bytes > end - at) {
+    private int advance(int bytes) throws MalformedException {
+        if (bytes < 0 || bytes > end - position) {
             throw new MalformedException(
                     Integer.toUnsignedLong(bytes)
                             + " bytes are wanted where "
-                            + (end - at)
+                            + (end - position)
                             + " are left");
         }
-        int from = at;
-        at += bytes;
+        int from = position;
+        position += bytes;
         return from;
     }
 
     /** How many bytes are left. */
     public int remaining() {
-        return end - at;
+        return end - position;
     }
 
     /** Reads 8 bits, unsigned. */
     public int u8() throws MalformedException {
-        return buffer.get(take(1)) & 0xFF;
+        return buffer.get(advance(1)) & 0xFF;
     }
 
     /** Reads 16 bits, unsigned. */
     public int u16() throws MalformedException {
-        return buffer.getShort(take(Short.BYTES)) & 0xFFFF;
+        return buffer.getShort(advance(Short.BYTES)) & 0xFFFF;
     }
 
     /** Reads 32 bits. */
     public int u32() throws MalformedException {
-        return buffer.getInt(take(Integer.BYTES));
+        return buffer.getInt(advance(Integer.BYTES));
     }
 
     /** Reads 64 bits. */
     public long u64() throws MalformedException {
-        return buffer.getLong(take(Long.BYTES));
+        return buffer.getLong(advance(Long.BYTES));
     }
 
     /**
@@ -79,11 +79,11 @@ public final class Input {
     public long varint() throws MalformedException {
         long value = 0;
         for (int shift = 0; shift < Long.SIZE; shift += 7) {
-            int next = u8();
-            value |= (next & 0x7FL) << shift;
-            if (next < 0x80) {
-                boolean overlong = next == 0 && shift > 0;
-                boolean overflow = shift == 63 && next > 1;
+            int nextByte = u8();
+            value |= (nextByte & 0x7FL) << shift;
+            if (nextByte < 0x80) {
+                boolean overlong = nextByte == 0 && shift > 0;
+                boolean overflow = shift == 63 && nextByte > 1;
                 if (overlong || overflow) {
                     break;
                 }
@@ -115,13 +115,13 @@ public final class Input {
     /** Reads so many bytes. */
     public byte[] bytes(int length) throws MalformedException {
         byte[] bytes = new byte[length < 0 || length > remaining() ? 0 : length];
-        buffer.get(take(length), bytes);
+        buffer.get(advance(length), bytes);
         return bytes;
     }
 
     /** Reads so many bytes without a copy: they are good for as long as the input's are. */
     public ByteBuffer slice(int length) throws MalformedException {
-        return buffer.slice(take(length), length);
+        return buffer.slice(advance(length), length);
     }
 
     /** Reads a text as {@link Output#text} wrote it. */
@@ -134,6 +134,6 @@ public final class Input {
      * Goes over so many bytes; fewer than none, as a length that lies may ask for, are rejected.
      */
     public void skip(int length) throws MalformedException {
-        take(length);
+        advance(length);
     }
 }

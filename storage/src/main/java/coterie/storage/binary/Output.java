@@ -32,7 +32,7 @@ public final class Output {
         array = new byte[Math.max(MIN_CAPACITY, capacityBytes)];
     }
 
-    private void ensure(int bytes) {
+    private void ensureCapacity(int bytes) {
         if (array.length - size < bytes) {
             array =
                     Arrays.copyOf(
@@ -45,27 +45,27 @@ public final class Output {
 
     /** Writes the lowest 8 bits. */
     public void u8(int value) {
-        ensure(1);
+        ensureCapacity(1);
         array[size++] = (byte) value;
     }
 
     /** Writes the lowest 16 bits. */
     public void u16(int value) {
-        ensure(2);
+        ensureCapacity(2);
         array[size++] = (byte) (value >>> 8);
         array[size++] = (byte) value;
     }
 
     /** Writes 32 bits. */
     public void u32(int value) {
-        ensure(Integer.BYTES);
+        ensureCapacity(Integer.BYTES);
         INT.set(array, size, value);
         size += Integer.BYTES;
     }
 
     /** Writes 64 bits. */
     public void u64(long value) {
-        ensure(Long.BYTES);
+        ensureCapacity(Long.BYTES);
         LONG.set(array, size, value);
         size += Long.BYTES;
     }
@@ -75,25 +75,25 @@ public final class Output {
      * (LEB128).
      */
     public void varint(long value) {
-        ensure(MAX_VARINT_BYTES);
-        long rest = value;
-        while ((rest & ~0x7FL) != 0) {
-            array[size++] = (byte) (rest | 0x80);
-            rest >>>= 7;
+        ensureCapacity(MAX_VARINT_BYTES);
+        long remainingBits = value;
+        while ((remainingBits & ~0x7FL) != 0) {
+            array[size++] = (byte) (remainingBits | 0x80);
+            remainingBits >>>= 7;
         }
-        array[size++] = (byte) rest;
+        array[size++] = (byte) remainingBits;
     }
 
     /** Writes the bytes as they are. */
     public void bytes(byte[] bytes) {
-        ensure(bytes.length);
+        ensureCapacity(bytes.length);
         System.arraycopy(bytes, 0, array, size, bytes.length);
         size += bytes.length;
     }
 
     /** Writes so many zero bytes. */
     public void zeros(int count) {
-        ensure(count);
+        ensureCapacity(count);
         Arrays.fill(array, size, size + count, (byte) 0);
         size += count;
     }
@@ -106,11 +106,11 @@ public final class Output {
     }
 
     /** Overwrites 32 bits that were written before. */
-    public void setU32(int at, int value) {
-        if (at < 0 || at > size - Integer.BYTES) {
-            throw new IndexOutOfBoundsException(at);
+    public void setU32(int offset, int value) {
+        if (offset < 0 || offset > size - Integer.BYTES) {
+            throw new IndexOutOfBoundsException(offset);
         }
-        INT.set(array, at, value);
+        INT.set(array, offset, value);
     }
 
     /** How many bytes were written. */

@@ -12,27 +12,27 @@ import coterie.storage.binary.Output;
 public final class ChangeCodec {
     private ChangeCodec() {}
 
-    public static void put(Output out, Stamp stamp) {
+    public static void encode(Output out, Stamp stamp) {
         out.u64(stamp.high());
         out.u64(stamp.middle());
         out.u64(stamp.low());
     }
 
-    public static Stamp stamp(Input in) throws MalformedException {
+    public static Stamp decodeStamp(Input in) throws MalformedException {
         return new Stamp(in.u64(), in.u64(), in.u64());
     }
 
-    public static void put(Output out, ChangePosition position) {
-        out.u64(position.run());
-        out.varint(position.number());
+    public static void encode(Output out, ChangePosition position) {
+        out.u64(position.runId());
+        out.varint(position.sequence());
     }
 
-    public static ChangePosition position(Input in) throws MalformedException {
-        return new ChangePosition(in.u64(), number(in));
+    public static ChangePosition decodePosition(Input in) throws MalformedException {
+        return new ChangePosition(in.u64(), decodeSequenceNumber(in));
     }
 
     /** Reads the number of a position. */
-    public static long number(Input in) throws MalformedException {
+    public static long decodeSequenceNumber(Input in) throws MalformedException {
         long number = in.varint();
         if (number < 0) {
             throw new MalformedException("a position of " + Long.toUnsignedString(number));
@@ -40,18 +40,18 @@ public final class ChangeCodec {
         return number;
     }
 
-    public static void put(Output out, ChangeFilter filter) {
+    public static void encode(Output out, ChangeFilter filter) {
         out.text(filter.bucket());
-        out.u8(filter.ofCells() ? 1 : 0);
+        out.u8(filter.forRegisters() ? 1 : 0);
         out.varint(filter.prefix().length);
         out.bytes(filter.prefix());
         out.u16(filter.firstPartition());
         out.u16(filter.endPartition());
     }
 
-    public static ChangeFilter filter(Input in) throws MalformedException {
+    public static ChangeFilter decodeFilter(Input in) throws MalformedException {
         String bucket = in.text();
-        if (!Key.isBucket(bucket)) {
+        if (!Key.isClientBucket(bucket)) {
             throw new MalformedException("'" + bucket + "' is not a valid bucket name");
         }
         return new ChangeFilter(bucket, in.u8() != 0, in.bytes(in.count(1)), in.u16(), in.u16());

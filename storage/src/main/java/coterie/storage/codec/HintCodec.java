@@ -27,21 +27,21 @@ public final class HintCodec {
     /** The format that is written. */
     public static final int FORMAT = 1;
 
-    private static final int CHECKSUM_AT = 1;
-    private static final int CHECKED_FROM = CHECKSUM_AT + Integer.BYTES;
+    private static final int CHECKSUM_OFFSET = 1;
+    private static final int CHECKSUMMED_START = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
-    private static final int COUNTED = 1;
+    private static final int COUNTS_TOWARDS_QUORUM_FLAG = 1;
 
     private HintCodec() {}
 
     /**
      * A hint's row in the order index.
      *
-     * @param sinceMillis when the hint was first written
-     * @param weightBytes the hint's accounted size
+     * @param createdAtMillis when the hint was first written
+     * @param accountedBytes the hint's accounted size
      * @param key the hint's key
      */
-    public record Row(long sinceMillis, long weightBytes, Key key) {}
+    public record OrderIndexRow(long createdAtMillis, long accountedBytes, Key key) {}
 
     /** Writes the hint into an empty output. */
     public static void encode(Output out, Hint hint) {
@@ -51,12 +51,12 @@ public final class HintCodec {
         out.u8(FORMAT);
         out.u32(0);
         out.varint(HEADER_BYTES);
-        out.u8(hint.counted() ? COUNTED : 0);
-        out.u64(hint.sinceMillis());
+        out.u8(hint.countsTowardsQuorum() ? COUNTS_TOWARDS_QUORUM_FLAG : 0);
+        out.u64(hint.createdAtMillis());
         out.u64(hint.order());
         CRC32C checksum = new CRC32C();
-        checksum.update(out.array(), CHECKED_FROM, out.size() - CHECKED_FROM);
-        out.setU32(CHECKSUM_AT, (int) checksum.getValue());
+        checksum.update(out.array(), CHECKSUMMED_START, out.size() - CHECKSUMMED_START);
+        out.setU32(CHECKSUM_OFFSET, (int) checksum.getValue());
         RecordCodec.encode(out, hint.record());
     }
 
@@ -72,39 +72,40 @@ public final class HintCodec {
         if (format != FORMAT) {
             throw new MalformedException("a hint of the unknown format " + format);
         }
-        int expected = in.u32();
+        int expectedChecksum = in.u32();
         int headerBytes = in.count(1);
-        int afterHeader = in.remaining() - headerBytes;
+        int recordBytes = in.remaining() - headerBytes;
         int start = buffer.position();
-        int headerEnd = buffer.limit() - afterHeader;
+        int headerEnd = buffer.limit() - recordBytes;
         CRC32C checksum = new CRC32C();
-        checksum.update(buffer.slice(start + CHECKED_FROM, headerEnd - start - CHECKED_FROM));
-        if ((int) checksum.getValue() != expected) {
+        checksum.update(
+                buffer.slice(start + CHECKSUMMED_START, headerEnd - start - CHECKSUMMED_START));
+        if ((int) checksum.getValue() != expectedChecksum) {
             throw new MalformedException("a hint with a wrong checksum");
         }
         int flags = in.u8();
-        long sinceMillis = in.u64();
+        long createdAtMillis = in.u64();
         long order = in.u64();
-        in.skip(in.remaining() - afterHeader);
-        StoredRecord record = RecordCodec.decode(buffer.slice(headerEnd, afterHeader));
+        in.skip(in.remaining() - recordBytes);
+        StoredRecord record = RecordCodec.decode(buffer.slice(headerEnd, recordBytes));
         if (order < 1) {
             throw new MalformedException("a hint of order " + order);
         }
-        return new Hint(record, (flags & COUNTED) != 0, sinceMillis, order);
+        return new Hint(record, (flags & COUNTS_TOWARDS_QUORUM_FLAG) != 0, createdAtMillis, order);
     }
 
     /** Writes a row in the order of hints: u64 since, u64 weight, then the key with its hash. */
-    public static void encode(Output out, Row row) {
-        out.u64(row.sinceMillis());
-        out.u64(row.weightBytes());
+    public static void encode(Output out, OrderIndexRow row) {
+        out.u64(row.createdAtMillis());
+        out.u64(row.accountedBytes());
         KeyCodec.encodeHashed(out, row.key());
     }
 
     /** Reads a row in the order of hints. */
-    public static Row decodeRow(ByteBuffer row) throws MalformedException {
+    public static OrderIndexRow decodeRow(ByteBuffer row) throws MalformedException {
         Input in = new Input(row);
-        long sinceMillis = in.u64();
-        long weightBytes = in.u64();
-        return new Row(sinceMillis, weightBytes, KeyCodec.decodeHashed(in));
+        long createdAtMillis = in.u64();
+        long accountedBytes = in.u64();
+        return new OrderIndexRow(createdAtMillis, accountedBytes, KeyCodec.decodeHashed(in));
     }
 }

@@ -46,7 +46,7 @@ public final class KeyCodec {
     /** Writes a key with its hash before it. */
     static void encodeHashed(Output out, Key key) {
         out.u64(key.hash());
-        encodeName(out, key.bucket(), key.bytes());
+        encodeBucketAndKey(out, key.bucket(), key.bytes());
     }
 
     /** The key in the listing index of the record that has this key: the same without its hash. */
@@ -63,7 +63,7 @@ public final class KeyCodec {
     public static void encodeListingKey(
             Output out, PartitionId partition, String bucket, byte[] key) {
         out.u16(partition.value());
-        encodeName(out, bucket, key);
+        encodeBucketAndKey(out, bucket, key);
     }
 
     /**
@@ -106,12 +106,12 @@ public final class KeyCodec {
         }
         try {
             return new NodeId(name.toString());
-        } catch (IllegalArgumentException impossible) {
-            throw new MalformedException(String.valueOf(impossible.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
         }
     }
 
-    private static void encodeName(Output out, String bucket, byte[] key) {
+    private static void encodeBucketAndKey(Output out, String bucket, byte[] key) {
         out.bytes(bucket.getBytes(StandardCharsets.US_ASCII));
         out.u8(0);
         out.bytes(key);
@@ -127,7 +127,7 @@ public final class KeyCodec {
     /** Reads a key with its hash before it, to the end. */
     static Key decodeHashed(Input in) throws MalformedException {
         long hash = in.u64();
-        Key key = decodeName(in);
+        Key key = decodeBucketAndKey(in);
         if (key.hash() != hash) {
             throw new MalformedException("the hash of " + key + " is not that of its record's key");
         }
@@ -138,10 +138,10 @@ public final class KeyCodec {
     public static Key decodeListingKey(ByteBuffer listingKey) throws MalformedException {
         Input in = new Input(listingKey);
         in.u16();
-        return decodeName(in);
+        return decodeBucketAndKey(in);
     }
 
-    private static Key decodeName(Input in) throws MalformedException {
+    private static Key decodeBucketAndKey(Input in) throws MalformedException {
         byte[] name = in.bytes(in.remaining());
         int end = 0;
         while (end < name.length && name[end] != 0) {
@@ -151,8 +151,8 @@ public final class KeyCodec {
             String bucket = new String(name, 0, end, StandardCharsets.US_ASCII);
             return Key.of(
                     bucket, Arrays.copyOfRange(name, Math.min(end + 1, name.length), name.length));
-        } catch (IllegalArgumentException impossible) {
-            throw new MalformedException(String.valueOf(impossible.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
         }
     }
 }

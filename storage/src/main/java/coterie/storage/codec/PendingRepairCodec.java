@@ -17,19 +17,19 @@ import java.nio.ByteBuffer;
 public final class PendingRepairCodec {
 
     private static final int MISSED_HINT = 0;
-    private static final int EMPTY_START = 1;
+    private static final int POSSIBLE_DATA_LOSS = 1;
 
     private PendingRepairCodec() {}
 
     /** Writes the key. */
-    public static void encode(Output out, PendingRepair owed) {
-        out.u16(owed.partition().value());
+    public static void encode(Output out, PendingRepair pendingRepair) {
+        out.u16(pendingRepair.partition().value());
         out.u8(
-                switch (owed.reason()) {
+                switch (pendingRepair.reason()) {
                     case MISSED_HINT -> MISSED_HINT;
-                    case EMPTY_START -> EMPTY_START;
+                    case POSSIBLE_DATA_LOSS -> POSSIBLE_DATA_LOSS;
                 });
-        KeyCodec.encodeTarget(out, owed.peer());
+        KeyCodec.encodeTarget(out, pendingRepair.peer());
     }
 
     /** Reads a key. */
@@ -46,7 +46,7 @@ public final class PendingRepairCodec {
                 peer,
                 switch (reason) {
                     case MISSED_HINT -> PendingRepair.Reason.MISSED_HINT;
-                    case EMPTY_START -> PendingRepair.Reason.EMPTY_START;
+                    case POSSIBLE_DATA_LOSS -> PendingRepair.Reason.POSSIBLE_DATA_LOSS;
                     default -> throw new MalformedException("owed for the reason " + reason);
                 });
     }

@@ -28,8 +28,8 @@ public final class RecordCodec {
     /** The format that is written. */
     public static final int FORMAT = 1;
 
-    private static final int CHECKSUM_AT = 1;
-    private static final int CHECKED_FROM = CHECKSUM_AT + Integer.BYTES;
+    private static final int CHECKSUM_OFFSET = 1;
+    private static final int CHECKSUMMED_START = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int VERIFIED = 1;
     private static final int HAS_ACTOR = 2;
 
@@ -41,18 +41,18 @@ public final class RecordCodec {
         out.u8(FORMAT);
         out.u32(0);
         Actor actor = record.actor();
-        out.varint(actor == null ? 2 : 2 + Long.BYTES + varintBytes(actor.birth()));
+        out.varint(actor == null ? 2 : 2 + Long.BYTES + varintBytes(actor.firstCounter()));
         out.u8((record.verified() ? VERIFIED : 0) | (actor == null ? 0 : HAS_ACTOR));
-        out.u8(record.copies());
+        out.u8(record.replicaCount());
         if (actor != null) {
             out.u64(actor.incarnation());
-            out.varint(actor.birth());
+            out.varint(actor.firstCounter());
         }
         VersionCodec.encode(out, record.siblings());
         CRC32C checksum = new CRC32C();
-        int from = start + CHECKED_FROM;
+        int from = start + CHECKSUMMED_START;
         checksum.update(out.array(), from, out.size() - from);
-        out.setU32(start + CHECKSUM_AT, (int) checksum.getValue());
+        out.setU32(start + CHECKSUM_OFFSET, (int) checksum.getValue());
     }
 
     private static int varintBytes(long value) {
@@ -72,39 +72,45 @@ public final class RecordCodec {
         if (format != FORMAT) {
             throw new MalformedException("a record of the unknown format " + format);
         }
-        int expected = in.u32();
-        if (checksum(buffer) != expected) {
+        int expectedChecksum = in.u32();
+        if (checksum(buffer) != expectedChecksum) {
             throw new MalformedException("a record with a wrong checksum");
         }
         int headerBytes = in.count(1);
-        int afterHeader = in.remaining() - headerBytes;
+        int bodyBytes = in.remaining() - headerBytes;
         int flags = in.u8();
-        int copies = in.u8();
+        int replicaCount = in.u8();
         Actor actor = (flags & HAS_ACTOR) == 0 ? null : decodeActor(in);
-        in.skip(in.remaining() - afterHeader);
+        in.skip(in.remaining() - bodyBytes);
         Siblings siblings = VersionCodec.decodeSiblings(in);
-        if (copies < 1 || copies > StoredRecord.MAX_COPIES || in.remaining() > 0) {
+        if (replicaCount < 1
+                || replicaCount > StoredRecord.MAX_REPLICA_COUNT
+                || in.remaining() > 0) {
             throw new MalformedException(
-                    "a record of " + copies + " copies with " + in.remaining() + " bytes too many");
+                    "a record of "
+                            + replicaCount
+                            + " copies with "
+                            + in.remaining()
+                            + " bytes too many");
         }
-        return new StoredRecord(siblings, copies, actor, (flags & VERIFIED) != 0);
+        return new StoredRecord(siblings, replicaCount, actor, (flags & VERIFIED) != 0);
     }
 
     /** Of what follows the checksum's own field, without a second buffer over the same bytes. */
     private static int checksum(ByteBuffer buffer) {
         int start = buffer.position();
         CRC32C checksum = new CRC32C();
-        checksum.update(buffer.position(start + CHECKED_FROM));
+        checksum.update(buffer.position(start + CHECKSUMMED_START));
         buffer.position(start);
         return (int) checksum.getValue();
     }
 
     private static @Nullable Actor decodeActor(Input header) throws MalformedException {
         long incarnation = header.u64();
-        long birth = header.varint();
-        if (birth < 1) {
-            throw new MalformedException("a birth of " + birth);
+        long firstCounter = header.varint();
+        if (firstCounter < 1) {
+            throw new MalformedException("a birth of " + firstCounter);
         }
-        return new Actor(incarnation, birth);
+        return new Actor(incarnation, firstCounter);
     }
 }

@@ -4,9 +4,9 @@ import coterie.storage.StoredRecord;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.merkle.TreeImage;
-import coterie.storage.merkle.TreeImage.LeafDigest;
 import coterie.storage.merkle.TreeShape;
+import coterie.storage.merkle.TreeSnapshot;
+import coterie.storage.merkle.TreeSnapshot.LeafDigest;
 import coterie.storage.merkle.VersionDigest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -34,8 +34,8 @@ public final class TreeCodec {
     /** The format that is written. */
     public static final int FORMAT = 1;
 
-    private static final int CHECKSUM_AT = 1;
-    private static final int CHECKED_FROM = CHECKSUM_AT + Integer.BYTES;
+    private static final int CHECKSUM_OFFSET = 1;
+    private static final int CHECKSUMMED_START = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int MIN_RUN_BYTES = 2;
     private static final int MIN_LEAF_BYTES = 2 + 2 * Long.BYTES;
 
@@ -46,38 +46,38 @@ public final class TreeCodec {
      *
      * @param commit the number of the shard's commit
      */
-    public record Dated(long commit, TreeImage image) {}
+    public record TreesAtCommit(long commit, TreeSnapshot image) {}
 
     /** Writes the trees into an empty output. */
-    public static void encode(Output out, Dated trees) {
+    public static void encode(Output out, TreesAtCommit trees) {
         if (out.size() != 0) {
             throw new IllegalArgumentException("the output is not empty");
         }
         out.u8(FORMAT);
         out.u32(0);
         out.u64(trees.commit());
-        TreeImage image = trees.image();
-        out.varint(image.leaves());
-        encodeRuns(out, image.untrusted());
+        TreeSnapshot image = trees.image();
+        out.varint(image.leafCount());
+        encodeRuns(out, image.untrustedLeaves());
         out.varint(image.digests().size());
         for (LeafDigest leaf : image.digests()) {
-            out.u8(leaf.copies());
+            out.u8(leaf.replicaCount());
             out.varint(leaf.leaf());
             out.u64(leaf.digest().high());
             out.u64(leaf.digest().low());
         }
         CRC32C checksum = new CRC32C();
-        checksum.update(out.array(), CHECKED_FROM, out.size() - CHECKED_FROM);
-        out.setU32(CHECKSUM_AT, (int) checksum.getValue());
+        checksum.update(out.array(), CHECKSUMMED_START, out.size() - CHECKSUMMED_START);
+        out.setU32(CHECKSUM_OFFSET, (int) checksum.getValue());
     }
 
     private static void encodeRuns(Output out, BitSet leaves) {
         List<int[]> runs = new ArrayList<>();
         int end = 0;
         for (int first = leaves.nextSetBit(0); first >= 0; first = leaves.nextSetBit(end)) {
-            int last = end;
+            int previousEnd = end;
             end = leaves.nextClearBit(first);
-            runs.add(new int[] {first - last, end - first});
+            runs.add(new int[] {first - previousEnd, end - first});
         }
         out.varint(runs.size());
         for (int[] run : runs) {
@@ -92,43 +92,45 @@ public final class TreeCodec {
      * @throws MalformedException if the checksum is wrong, the format is not this one, or nothing
      *     can have written it
      */
-    public static Dated decode(ByteBuffer buffer) throws MalformedException {
+    public static TreesAtCommit decode(ByteBuffer buffer) throws MalformedException {
         Input in = new Input(buffer);
         int format = in.u8();
         if (format != FORMAT) {
             throw new MalformedException("trees of the unknown format " + format);
         }
-        int expected = in.u32();
+        int expectedChecksum = in.u32();
         CRC32C checksum = new CRC32C();
         checksum.update(
-                buffer.slice(buffer.position() + CHECKED_FROM, buffer.remaining() - CHECKED_FROM));
-        if ((int) checksum.getValue() != expected) {
+                buffer.slice(
+                        buffer.position() + CHECKSUMMED_START,
+                        buffer.remaining() - CHECKSUMMED_START));
+        if ((int) checksum.getValue() != expectedChecksum) {
             throw new MalformedException("trees with a wrong checksum");
         }
         long commit = in.u64();
-        int leaves = atMost(TreeShape.MAX_LEAVES, in.varint());
-        BitSet untrusted = decodeRuns(in, leaves);
-        List<LeafDigest> digests = decodeLeaves(in, leaves, untrusted);
+        int leafCount = requireAtMost(TreeShape.MAX_LEAVES, in.varint());
+        BitSet untrusted = decodeRuns(in, leafCount);
+        List<LeafDigest> digests = decodeLeaves(in, leafCount, untrusted);
         if (in.remaining() > 0) {
             throw new MalformedException("trees with " + in.remaining() + " bytes too many");
         }
-        return new Dated(commit, new TreeImage(leaves, untrusted, digests));
+        return new TreesAtCommit(commit, new TreeSnapshot(leafCount, untrusted, digests));
     }
 
-    private static int atMost(int most, long number) throws MalformedException {
-        if (number < 0 || number > most) {
+    private static int requireAtMost(int max, long number) throws MalformedException {
+        if (number < 0 || number > max) {
             throw new MalformedException(
-                    Long.toUnsignedString(number) + " where there are " + most + " leaves");
+                    Long.toUnsignedString(number) + " where there are " + max + " leaves");
         }
         return (int) number;
     }
 
-    private static BitSet decodeRuns(Input in, int leaves) throws MalformedException {
+    private static BitSet decodeRuns(Input in, int leafCount) throws MalformedException {
         BitSet set = new BitSet();
         int end = 0;
-        for (int left = in.count(MIN_RUN_BYTES); left > 0; left--) {
-            int first = end + atMost(leaves - end, in.varint());
-            int length = atMost(leaves - first, in.varint());
+        for (int remainingRuns = in.count(MIN_RUN_BYTES); remainingRuns > 0; remainingRuns--) {
+            int first = end + requireAtMost(leafCount - end, in.varint());
+            int length = requireAtMost(leafCount - first, in.varint());
             if (length == 0 || (first == end && end > 0)) {
                 throw new MalformedException("a run of leaves that is none of its own");
             }
@@ -138,27 +140,27 @@ public final class TreeCodec {
         return set;
     }
 
-    private static List<LeafDigest> decodeLeaves(Input in, int leaves, BitSet untrusted)
+    private static List<LeafDigest> decodeLeaves(Input in, int leafCount, BitSet untrusted)
             throws MalformedException {
         int count = in.count(MIN_LEAF_BYTES);
         List<LeafDigest> digests = new ArrayList<>(count);
-        int before = -1;
+        int previousSortKey = -1;
         for (int i = 0; i < count; i++) {
-            int copies = in.u8();
-            int leaf = atMost(leaves - 1, in.varint());
+            int replicaCount = in.u8();
+            int leaf = requireAtMost(leafCount - 1, in.varint());
             VersionDigest digest = new VersionDigest(in.u64(), in.u64());
-            int place = copies * leaves + leaf;
-            boolean possible =
-                    copies >= 1
-                            && copies <= StoredRecord.MAX_COPIES
-                            && place > before
+            int sortKey = replicaCount * leafCount + leaf;
+            boolean isValid =
+                    replicaCount >= 1
+                            && replicaCount <= StoredRecord.MAX_REPLICA_COUNT
+                            && sortKey > previousSortKey
                             && !untrusted.get(leaf)
                             && !digest.isNone();
-            if (!possible) {
-                throw new MalformedException("leaf " + leaf + " of the tree of " + copies);
+            if (!isValid) {
+                throw new MalformedException("leaf " + leaf + " of the tree of " + replicaCount);
             }
-            digests.add(new LeafDigest(copies, leaf, digest));
-            before = place;
+            digests.add(new LeafDigest(replicaCount, leaf, digest));
+            previousSortKey = sortKey;
         }
         return digests;
     }

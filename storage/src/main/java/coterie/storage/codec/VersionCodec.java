@@ -45,19 +45,19 @@ public final class VersionCodec {
         out.varint(actors.size());
         for (int i = 0; i < actors.size(); i++) {
             out.u64(actors.get(i).incarnation());
-            out.varint(actors.get(i).birth());
+            out.varint(actors.get(i).firstCounter());
         }
         encodeDots(out, context.vector(), actors);
-        encodeDots(out, context.singles(), actors);
+        encodeDots(out, context.singleDots(), actors);
     }
 
     private static List<Actor> actorsOf(CausalContext context) {
         List<Actor> actors = new ArrayList<>(context.vector().size());
-        for (Dot top : context.vector()) {
-            actors.add(top.actor());
+        for (Dot latestDot : context.vector()) {
+            actors.add(latestDot.actor());
         }
-        if (!context.singles().isEmpty()) {
-            for (Dot dot : context.singles()) {
+        if (!context.singleDots().isEmpty()) {
+            for (Dot dot : context.singleDots()) {
                 if (!actors.contains(dot.actor())) {
                     actors.add(dot.actor());
                 }
@@ -76,7 +76,7 @@ public final class VersionCodec {
 
     private static void encodeDot(Output out, Dot dot, List<Actor> actors) {
         out.varint(actors.indexOf(dot.actor()));
-        out.varint(dot.counter() - dot.actor().birth());
+        out.varint(dot.counter() - dot.actor().firstCounter());
     }
 
     /** Reads a context. */
@@ -87,10 +87,11 @@ public final class VersionCodec {
     private static CausalContext decodeContext(Input in, List<Actor> actors)
             throws MalformedException {
         List<Dot> vector = decodeDots(in, actors);
-        List<Dot> singles = decodeDots(in, actors);
-        CausalContext context = CausalContext.of(vector, singles);
-        boolean asWritten = context.vector().equals(vector) && context.singles().equals(singles);
-        if (!asWritten || !actorsOf(context).equals(actors)) {
+        List<Dot> individualDots = decodeDots(in, actors);
+        CausalContext context = CausalContext.of(vector, individualDots);
+        boolean isCanonical =
+                context.vector().equals(vector) && context.singleDots().equals(individualDots);
+        if (!isCanonical || !actorsOf(context).equals(actors)) {
             throw new MalformedException("a context is not in its canonical form");
         }
         return context;
@@ -101,11 +102,11 @@ public final class VersionCodec {
         List<Actor> actors = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             long incarnation = in.u64();
-            long birth = in.varint();
-            if (birth < 1) {
-                throw new MalformedException("a birth of " + birth);
+            long firstCounter = in.varint();
+            if (firstCounter < 1) {
+                throw new MalformedException("a birth of " + firstCounter);
             }
-            Actor actor = new Actor(incarnation, birth);
+            Actor actor = new Actor(incarnation, firstCounter);
             if (i > 0 && actors.getLast().compareTo(actor) >= 0) {
                 throw new MalformedException("the actors are not in order");
             }
@@ -125,16 +126,16 @@ public final class VersionCodec {
 
     private static Dot decodeDot(Input in, List<Actor> actors) throws MalformedException {
         long index = in.varint();
-        long distance = in.varint();
+        long counterOffset = in.varint();
         if (index < 0 || index >= actors.size()) {
             throw new MalformedException(
                     "actor " + Long.toUnsignedString(index) + " of " + actors.size());
         }
         Actor actor = actors.get((int) index);
-        if (distance < 0 || distance > Long.MAX_VALUE - actor.birth()) {
+        if (counterOffset < 0 || counterOffset > Long.MAX_VALUE - actor.firstCounter()) {
             throw new MalformedException("a counter beyond 63 bits");
         }
-        return new Dot(actor, actor.birth() + distance);
+        return new Dot(actor, actor.firstCounter() + counterOffset);
     }
 
     /** Writes a value. */
@@ -205,8 +206,8 @@ public final class VersionCodec {
         }
         try {
             return Siblings.of(context, values);
-        } catch (IllegalArgumentException impossible) {
-            throw new MalformedException(String.valueOf(impossible.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
         }
     }
 

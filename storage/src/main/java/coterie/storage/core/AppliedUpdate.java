@@ -1,7 +1,7 @@
 package coterie.storage.core;
 
-import coterie.storage.CellListener;
 import coterie.storage.Change;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import java.util.List;
@@ -11,8 +11,9 @@ import java.util.function.Consumer;
 sealed interface AppliedUpdate {
 
     /** The update has already finished, without changing anything. */
-    record Ended(Consumer<UpdateOutcome> listener, UpdateOutcome outcome) implements AppliedUpdate {
-        private void tell() {
+    record FinishedEarly(Consumer<UpdateOutcome> listener, UpdateOutcome outcome)
+            implements AppliedUpdate {
+        private void notifyListener() {
             listener.accept(outcome);
         }
     }
@@ -22,39 +23,39 @@ sealed interface AppliedUpdate {
      *
      * @param change the update's result
      */
-    record Decided(UpdateListener listener, Change change) implements AppliedUpdate {}
+    record AwaitingCommit(UpdateListener listener, Change change) implements AppliedUpdate {}
 
     /**
      * A cell update has read or changed cells, and is waiting for the sync.
      *
-     * @param answer the update's result
+     * @param result the update's result
      */
-    record Answered<A>(CellListener<A> listener, A answer) implements AppliedUpdate {
-        private void tell() {
-            listener.durable(answer);
+    record AwaitingSync<A>(RegisterUpdateListener<A> listener, A result) implements AppliedUpdate {
+        private void notifyListener() {
+            listener.onDurable(result);
         }
     }
 
     /** Shows the record to whoever waits for the commit, and tells the others how they ended. */
-    static void show(List<AppliedUpdate> batch) {
+    static void notifyApplied(List<AppliedUpdate> batch) {
         forEach(
                 batch,
                 applied -> {
                     switch (applied) {
-                        case Ended ended -> ended.tell();
-                        case Decided(var listener, var change) -> listener.merged(change);
-                        case Answered<?> _ -> {}
+                        case FinishedEarly finished -> finished.notifyListener();
+                        case AwaitingCommit(var listener, var change) -> listener.onApplied(change);
+                        case AwaitingSync<?> _ -> {}
                     }
                 });
     }
 
     /** Tells those who do not wait for the commit how they ended, without showing anything. */
-    static void tellEnded(List<AppliedUpdate> batch) {
+    static void notifyFinishedEarly(List<AppliedUpdate> batch) {
         forEach(
                 batch,
                 applied -> {
-                    if (applied instanceof Ended ended) {
-                        ended.tell();
+                    if (applied instanceof FinishedEarly finished) {
+                        finished.notifyListener();
                     }
                 });
     }
@@ -65,10 +66,10 @@ sealed interface AppliedUpdate {
                 batch,
                 applied -> {
                     switch (applied) {
-                        case Ended _ -> {}
-                        case Decided(var listener, var change) ->
-                                listener.completed(new UpdateOutcome.Durable(change));
-                        case Answered<?> answered -> answered.tell();
+                        case FinishedEarly _ -> {}
+                        case AwaitingCommit(var listener, var change) ->
+                                listener.onCompleted(new UpdateOutcome.Durable(change));
+                        case AwaitingSync<?> awaiting -> awaiting.notifyListener();
                     }
                 });
     }
@@ -79,41 +80,42 @@ sealed interface AppliedUpdate {
                 batch,
                 applied -> {
                     switch (applied) {
-                        case Ended _ -> {}
-                        case Decided(var listener, var _) -> listener.completed(outcome);
-                        case Answered<?>(var listener, var _) -> listener.failed(outcome);
+                        case FinishedEarly _ -> {}
+                        case AwaitingCommit(var listener, var _) -> listener.onCompleted(outcome);
+                        case AwaitingSync<?>(var listener, var _) -> listener.onFailed(outcome);
                     }
                 });
     }
 
-    /** Whether {@link #show} has anything to tell its listener. */
-    default boolean isToBeShown() {
-        return this instanceof Ended
-                || (this instanceof Decided decided && decided.listener().needsMerged());
+    /** Whether {@link #notifyApplied} has anything to tell its listener. */
+    default boolean needsEarlyNotification() {
+        return this instanceof FinishedEarly
+                || (this instanceof AwaitingCommit awaiting
+                        && awaiting.listener().needsOnApplied());
     }
 
     /** Whether anybody waits for the commit. */
-    default boolean waits() {
-        return !(this instanceof Ended);
+    default boolean isWaitingForCommit() {
+        return !(this instanceof FinishedEarly);
     }
 
     /** Whether it is not acknowledged before its sync, whatever the engine's durability. */
     default boolean needsSync() {
-        return this instanceof Answered;
+        return this instanceof AwaitingSync;
     }
 
     /** Calls each, whatever one of them throws; what the first threw is thrown in the end. */
-    private static void forEach(List<AppliedUpdate> batch, Consumer<AppliedUpdate> call) {
-        RuntimeException thrown = null;
+    private static void forEach(List<AppliedUpdate> batch, Consumer<AppliedUpdate> action) {
+        RuntimeException firstException = null;
         for (AppliedUpdate applied : batch) {
             try {
-                call.accept(applied);
+                action.accept(applied);
             } catch (RuntimeException e) {
-                thrown = thrown == null ? e : thrown;
+                firstException = firstException == null ? e : firstException;
             }
         }
-        if (thrown != null) {
-            throw thrown;
+        if (firstException != null) {
+            throw firstException;
         }
     }
 }

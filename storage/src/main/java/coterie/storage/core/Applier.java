@@ -2,16 +2,16 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.ring.Partitioner;
-import coterie.storage.CellListener;
-import coterie.storage.Cells;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.Fold;
-import coterie.storage.FreeExpired;
+import coterie.storage.ExpireValues;
+import coterie.storage.FoldCounters;
 import coterie.storage.MapWrite;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
+import coterie.storage.RegisterRows;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.Slot;
 import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
@@ -19,17 +19,17 @@ import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.core.UpdateQueue.Pending;
-import coterie.storage.core.UpdateQueue.PendingCells;
+import coterie.storage.core.UpdateQueue.QueuedCommit;
+import coterie.storage.core.UpdateQueue.QueuedRegisterUpdate;
 import coterie.storage.core.UpdateQueue.QueuedRepairChange;
 import coterie.storage.core.UpdateQueue.Work;
-import coterie.storage.map.Folding;
-import coterie.storage.table.BufferedCells;
+import coterie.storage.map.CounterFolding;
+import coterie.storage.table.BufferedRegisterRows;
 import coterie.storage.table.ChangeIndex;
-import coterie.storage.table.ChangeRows;
+import coterie.storage.table.ChangeIndexRows;
 import coterie.storage.table.ExpiryRows;
 import coterie.storage.table.SideTableSummary;
-import coterie.storage.table.SideTransaction;
+import coterie.storage.table.SideTableTransaction;
 import coterie.storage.table.StagedChange;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
@@ -49,36 +49,36 @@ import org.jspecify.annotations.Nullable;
 final class Applier {
 
     private final Tables tables;
-    private final DotSequence dots;
+    private final DotSequence dotSequence;
     private final Partitioner partitioner;
     private final StorageSettings settings;
-    private final EngineRuntime host;
-    private final LongAdder diverged = new LongAdder();
+    private final EngineRuntime runtime;
+    private final LongAdder divergedCount = new LongAdder();
     private WriteBatch group = new WriteBatch();
-    private OverlayStack above = OverlayStack.NOTHING;
-    private SideTableSummary ledger = SideTableSummary.EMPTY;
-    private @Nullable SideTransaction side;
-    private @Nullable ChangeIndex index;
+    private OverlayStack overlays = OverlayStack.EMPTY;
+    private SideTableSummary sideTableSummary = SideTableSummary.EMPTY;
+    private @Nullable SideTableTransaction sideTransaction;
+    private @Nullable ChangeIndex changeIndex;
 
     /** Spares all other buckets a look at the change index. Replaced, never modified. */
     private volatile SortedSet<String> indexedBuckets;
 
     /** Of records that wait for the sync with their listeners, and not in the group. */
-    private long besideBytes;
+    private long retainedBytes;
 
     Applier(
             Tables tables,
-            DotSequence dots,
+            DotSequence dotSequence,
             Partitioner partitioner,
             StorageSettings settings,
-            EngineRuntime host) {
+            EngineRuntime runtime) {
         this.tables = tables;
-        this.dots = dots;
+        this.dotSequence = dotSequence;
         this.partitioner = partitioner;
         this.settings = settings;
-        this.host = host;
-        try (ReadView view = tables.writing().renew()) {
-            this.indexedBuckets = new ChangeRows(view).buckets();
+        this.runtime = runtime;
+        try (ReadView view = tables.writerView().open()) {
+            this.indexedBuckets = new ChangeIndexRows(view).buckets();
         }
     }
 
@@ -86,102 +86,110 @@ final class Applier {
      * Applies a batch, or as much of it as fills a group. A small update of a large record holds
      * that record whole, and the queue knows only the update's size.
      *
-     * @param over what is applied and not yet synced; it takes up the batch
-     * @param beneath what is synced, and lies over LMDB
-     * @param committed the side tables summed up, as far as they are synced
-     * @param leave what there is room for
+     * @param unsyncedGroup what is applied and not yet synced; it takes up the batch
+     * @param syncedOverlays what is synced, and lies over LMDB
+     * @param syncedSummary the side tables summed up, as far as they are synced
+     * @param space what there is room for
      */
-    Turn apply(
-            List<Work> taken,
-            WriteBatch over,
-            OverlayStack beneath,
-            SideTableSummary committed,
-            SpaceAvailable leave) {
-        group = over;
-        above = beneath;
-        ledger = committed;
-        side = null;
-        index = null;
-        besideBytes = 0;
-        long fullAtBytes = group.bytes() + UpdateQueue.MAX_BATCH_BYTES;
-        List<AppliedUpdate> applied = new ArrayList<>(taken.size());
+    AppliedBatch apply(
+            List<Work> batch,
+            WriteBatch unsyncedGroup,
+            OverlayStack syncedOverlays,
+            SideTableSummary syncedSummary,
+            SpaceAvailable space) {
+        group = unsyncedGroup;
+        overlays = syncedOverlays;
+        sideTableSummary = syncedSummary;
+        sideTransaction = null;
+        changeIndex = null;
+        retainedBytes = 0;
+        long groupLimitBytes = group.bytes() + UpdateQueue.MAX_BATCH_BYTES;
+        List<AppliedUpdate> applied = new ArrayList<>(batch.size());
         int next = 0;
-        try (ReadView snapshot = tables.writing().renew()) {
-            while (next < taken.size() && group.bytes() + besideBytes < fullAtBytes) {
-                switch (taken.get(next++)) {
-                    case QueuedRepairChange owed ->
-                            side(snapshot).apply(owed.change(), owed.durable());
-                    case Pending pending -> {
-                        boolean hasRoom =
-                                pending.mayUseReserve() ? leave.forDeletes() : leave.forWrites();
-                        apply(pending, hasRoom, snapshot, applied);
+        try (ReadView snapshot = tables.writerView().open()) {
+            while (next < batch.size() && group.bytes() + retainedBytes < groupLimitBytes) {
+                switch (batch.get(next++)) {
+                    case QueuedRepairChange repairChange ->
+                            sideTransaction(snapshot)
+                                    .apply(repairChange.change(), repairChange.onDurable());
+                    case QueuedCommit pending -> {
+                        boolean hasSpace =
+                                pending.canUseReservedSpace()
+                                        ? space.forDeletes()
+                                        : space.forWrites();
+                        apply(pending, hasSpace, snapshot, applied);
                     }
-                    case UpdateQueue.PendingIndexStep step ->
+                    case UpdateQueue.QueuedIndexStep step ->
                             applied.add(
                                     apply(
                                             step,
-                                            step.mayUseReserve()
-                                                    ? leave.forDeletes()
-                                                    : leave.forWrites(),
+                                            step.canUseReservedSpace()
+                                                    ? space.forDeletes()
+                                                    : space.forWrites(),
                                             snapshot));
-                    case PendingCells<?> cells -> {
-                        boolean hasRoom =
-                                cells.mayUseReserve() ? leave.forDeletes() : leave.forWrites();
-                        applied.add(apply(cells, hasRoom, snapshot));
+                    case QueuedRegisterUpdate<?> registerUpdate -> {
+                        boolean hasSpace =
+                                registerUpdate.canUseReservedSpace()
+                                        ? space.forDeletes()
+                                        : space.forWrites();
+                        applied.add(apply(registerUpdate, hasSpace, snapshot));
                     }
                 }
             }
         }
-        return new Turn(applied, taken.subList(next, taken.size()));
+        return new AppliedBatch(applied, batch.subList(next, batch.size()));
     }
 
     /** The updates that were applied, and those left for the next iteration. */
-    record Turn(List<AppliedUpdate> applied, List<Work> left) {}
+    record AppliedBatch(List<AppliedUpdate> applied, List<Work> remaining) {}
 
     /** Whether there is disk space for writes and for deletes. */
     record SpaceAvailable(boolean forWrites, boolean forDeletes) {}
 
-    private SideTransaction side(ReadView snapshot) {
-        SideTransaction present = side;
-        if (present == null) {
-            present =
-                    new SideTransaction(
-                            new LayeredRows(above, snapshot),
-                            ledger,
-                            group.changing(),
-                            new SideTransaction.Terms(
+    private SideTableTransaction sideTransaction(ReadView snapshot) {
+        SideTableTransaction transaction = sideTransaction;
+        if (transaction == null) {
+            transaction =
+                    new SideTableTransaction(
+                            new LayeredRows(overlays, snapshot),
+                            sideTableSummary,
+                            group.getOrCreateChanges(),
+                            new SideTableTransaction.CommitParameters(
                                     partitioner,
-                                    dots,
-                                    host.wallMillis(),
-                                    dots.state().commits() + 1,
-                                    settings.hintBytes(),
-                                    settings.keptIdle()));
-            side = present;
+                                    dotSequence,
+                                    runtime.wallMillis(),
+                                    dotSequence.state().commitNumber() + 1,
+                                    settings.maxHintBytes(),
+                                    settings.maxPrunableEntries()));
+            sideTransaction = transaction;
         }
-        return present;
+        return transaction;
     }
 
     /** Decides on all steps first: nothing is changed where one of them is rejected. */
     private void apply(
-            Pending pending, boolean hasRoom, ReadView snapshot, List<AppliedUpdate> applied) {
+            QueuedCommit pending,
+            boolean hasSpace,
+            ReadView snapshot,
+            List<AppliedUpdate> applied) {
         List<CommitStep> steps = pending.steps();
-        List<StagedChange> decisions = new ArrayList<>(steps.size());
-        UpdateOutcome rejected = decide(steps, hasRoom, snapshot, decisions);
-        if (rejected != null) {
-            pending.ended(rejected).forEach(applied::add);
+        List<StagedChange> stagedChanges = new ArrayList<>(steps.size());
+        UpdateOutcome rejection = stageSteps(steps, hasSpace, snapshot, stagedChanges);
+        if (rejection != null) {
+            pending.finishWith(rejection).forEach(applied::add);
             return;
         }
-        for (int i = 0; i < decisions.size(); i++) {
-            StagedChange decision = decisions.get(i);
-            decision.carryOut().run();
-            besideBytes += bytesBesideGroup(steps.get(i).slot(), decision.change());
-            applied.add(new AppliedUpdate.Decided(steps.get(i).listener(), decision.change()));
+        for (int i = 0; i < stagedChanges.size(); i++) {
+            StagedChange staged = stagedChanges.get(i);
+            staged.action().run();
+            retainedBytes += bytesRetainedOutsideGroup(steps.get(i).slot(), staged.change());
+            applied.add(new AppliedUpdate.AwaitingCommit(steps.get(i).listener(), staged.change()));
         }
     }
 
     /** The group holds no record that stays as it is, and of a hint only the last bytes. */
-    private static long bytesBesideGroup(Slot slot, Change change) {
-        if (change instanceof Change.Keep keep) {
+    private static long bytesRetainedOutsideGroup(Slot slot, Change change) {
+        if (change instanceof Change.Unchanged keep) {
             return keep.record().siblings().sizeBytes();
         }
         return change instanceof Change.Store store && slot instanceof Slot.Hint
@@ -189,56 +197,57 @@ final class Applier {
                 : 0;
     }
 
-    private <A> AppliedUpdate apply(PendingCells<A> pending, boolean hasRoom, ReadView snapshot) {
-        CellListener<A> listener = pending.listener();
-        if (!listener.isStillWanted()) {
-            return new AppliedUpdate.Ended(
-                    listener::failed, new UpdateOutcome.Rejected(Cause.EXPIRED));
+    private <A> AppliedUpdate apply(
+            QueuedRegisterUpdate<A> pending, boolean hasSpace, ReadView snapshot) {
+        RegisterUpdateListener<A> listener = pending.listener();
+        if (!listener.isCallerWaiting()) {
+            return new AppliedUpdate.FinishedEarly(
+                    listener::onFailed, new UpdateOutcome.Rejected(Cause.EXPIRED));
         }
-        if (!hasRoom) {
-            return new AppliedUpdate.Ended(
-                    listener::failed, new UpdateOutcome.Rejected(Cause.FULL));
+        if (!hasSpace) {
+            return new AppliedUpdate.FinishedEarly(
+                    listener::onFailed, new UpdateOutcome.Rejected(Cause.FULL));
         }
-        Cells cells =
-                new BufferedCells(
+        RegisterRows rows =
+                new BufferedRegisterRows(
                         partitioner,
                         pending.partition(),
-                        new LayeredRows(above.under(group), snapshot),
-                        group::changing,
-                        key -> indexOf(key, snapshot));
-        return new AppliedUpdate.Answered<>(listener, pending.update().apply(cells));
+                        new LayeredRows(overlays.withTop(group), snapshot),
+                        group::getOrCreateChanges,
+                        key -> changeIndexFor(key, snapshot));
+        return new AppliedUpdate.AwaitingSync<>(listener, pending.update().apply(rows));
     }
 
     private AppliedUpdate apply(
-            UpdateQueue.PendingIndexStep pending, boolean hasRoom, ReadView snapshot) {
-        if (!hasRoom) {
-            return new AppliedUpdate.Ended(
-                    pending.listener()::failed, new UpdateOutcome.Rejected(Cause.FULL));
+            UpdateQueue.QueuedIndexStep pending, boolean hasSpace, ReadView snapshot) {
+        if (!hasSpace) {
+            return new AppliedUpdate.FinishedEarly(
+                    pending.listener()::onFailed, new UpdateOutcome.Rejected(Cause.FULL));
         }
         if (!indexedBuckets.contains(pending.step().bucket())) {
-            SortedSet<String> more = new TreeSet<>(indexedBuckets);
-            more.add(pending.step().bucket());
-            indexedBuckets = more;
+            SortedSet<String> newBuckets = new TreeSet<>(indexedBuckets);
+            newBuckets.add(pending.step().bucket());
+            indexedBuckets = newBuckets;
         }
-        return new AppliedUpdate.Answered<>(
-                pending.listener(), index(snapshot).apply(pending.step()));
+        return new AppliedUpdate.AwaitingSync<>(
+                pending.listener(), changeIndex(snapshot).apply(pending.step()));
     }
 
-    private @Nullable ChangeIndex indexOf(Key key, ReadView snapshot) {
-        return indexedBuckets.contains(key.bucket()) ? index(snapshot) : null;
+    private @Nullable ChangeIndex changeIndexFor(Key key, ReadView snapshot) {
+        return indexedBuckets.contains(key.bucket()) ? changeIndex(snapshot) : null;
     }
 
-    private ChangeIndex index(ReadView snapshot) {
-        if (index == null) {
-            index =
+    private ChangeIndex changeIndex(ReadView snapshot) {
+        if (changeIndex == null) {
+            changeIndex =
                     new ChangeIndex(
-                            new LayeredRows(above.under(group), snapshot),
-                            group::changing,
+                            new LayeredRows(overlays.withTop(group), snapshot),
+                            group::getOrCreateChanges,
                             partitioner,
-                            dots,
-                            dots.state().run());
+                            dotSequence,
+                            dotSequence.state().runId());
         }
-        return index;
+        return changeIndex;
     }
 
     /** See {@link coterie.storage.StorageEngine#indexedBuckets}. From any thread. */
@@ -247,40 +256,41 @@ final class Applier {
     }
 
     /** Returns why nothing is to be changed, or null. */
-    private @Nullable UpdateOutcome decide(
+    private @Nullable UpdateOutcome stageSteps(
             List<CommitStep> steps,
-            boolean hasRoom,
+            boolean hasSpace,
             ReadView snapshot,
-            List<StagedChange> decisions) {
-        StoredRecord written = null;
+            List<StagedChange> stagedChanges) {
+        StoredRecord precedingRecord = null;
         for (CommitStep step : steps) {
-            if (!step.listener().isStillWanted()) {
+            if (!step.listener().isCallerWaiting()) {
                 return new UpdateOutcome.Rejected(Cause.EXPIRED);
             }
-            if (!hasRoom) {
+            if (!hasSpace) {
                 return new UpdateOutcome.Rejected(Cause.FULL);
             }
-            StagedChange decision;
+            StagedChange staged;
             try {
-                decision = decide(step.slot(), step.update().after(written), snapshot);
+                staged = stageUpdate(step.slot(), step.update().resolve(precedingRecord), snapshot);
             } catch (DivergedException e) {
-                diverged.increment();
-                host.log().log(
-                        System.Logger.Level.ERROR,
-                        "replicas disagree under the same context at " + step.slot().key(),
-                        e);
+                divergedCount.increment();
+                runtime.logger()
+                        .log(
+                                System.Logger.Level.ERROR,
+                                "replicas disagree under the same context at " + step.slot().key(),
+                                e);
                 return new UpdateOutcome.Rejected(Cause.DIVERGED);
             }
-            if (decision == null) {
+            if (staged == null) {
                 return new UpdateOutcome.Rejected(Cause.FULL);
             }
-            if (decision.change() instanceof Change.WriteRejection reject) {
-                return new UpdateOutcome.Refused(reject);
+            if (staged.change() instanceof Change.WriteRejection rejection) {
+                return new UpdateOutcome.InvalidWrite(rejection);
             }
-            if (issuesDots(step.update()) && decision.change() instanceof Change.Store store) {
-                written = store.record();
+            if (issuesDots(step.update()) && staged.change() instanceof Change.Store store) {
+                precedingRecord = store.record();
             }
-            decisions.add(decision);
+            stagedChanges.add(staged);
         }
         return null;
     }
@@ -289,123 +299,132 @@ final class Applier {
         return update instanceof CoordinatedWrite || update instanceof MapWrite;
     }
 
-    private @Nullable StagedChange decide(Slot slot, Update update, ReadView snapshot) {
+    private @Nullable StagedChange stageUpdate(Slot slot, Update update, ReadView snapshot) {
         if (issuesDots(update)) {
-            dots.settle();
+            dotSequence.ensureSafeIncarnation();
         }
         return switch (slot) {
-            case Slot.Own(Key key) -> decide(key, update, snapshot);
-            case Slot.Hint hint -> side(snapshot).decide(hint, update);
+            case Slot.LocalReplica(Key key) -> stageUpdate(key, update, snapshot);
+            case Slot.Hint hint -> sideTransaction(snapshot).stageHintUpdate(hint, update);
         };
     }
 
-    private StagedChange decide(Key key, Update update, ReadView snapshot) {
+    private StagedChange stageUpdate(Key key, Update update, ReadView snapshot) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
-        RecordLookup held = held(recordKey, snapshot);
-        Change change = update.apply(held, dots);
-        StagedChange staged = stage(key, recordKey, held, change, snapshot);
-        if (update instanceof FreeExpired free) {
+        RecordLookup current = readCurrent(recordKey, snapshot);
+        Change change = update.apply(current, dotSequence);
+        StagedChange staged = stageChange(key, recordKey, current, change, snapshot);
+        if (update instanceof ExpireValues expireValues) {
             return new StagedChange(
                     change,
                     () -> {
-                        moveExpiry(recordKey, free.rowMillis(), Value.NEVER);
-                        staged.carryOut().run();
+                        moveExpiry(recordKey, expireValues.indexedExpiryMillis(), Value.NEVER);
+                        staged.action().run();
                     });
         }
-        if (update instanceof Fold fold
-                && !(change instanceof Change.Differs)
-                && held instanceof RecordLookup.Found(StoredRecord before)) {
+        if (update instanceof FoldCounters fold
+                && !(change instanceof Change.VersionMismatch)
+                && current instanceof RecordLookup.Found(StoredRecord before)) {
             StoredRecord after = change instanceof Change.Store store ? store.record() : before;
             return new StagedChange(
                     change,
                     () -> {
-                        staged.carryOut().run();
-                        side(snapshot).listTotals(recordKey, after, fold.clusterMillis());
+                        staged.action().run();
+                        sideTransaction(snapshot)
+                                .refreshFoldCandidates(recordKey, after, fold.clusterMillis());
                     });
         }
         return staged;
     }
 
-    private StagedChange stage(
-            Key key, byte[] recordKey, RecordLookup held, Change change, ReadView snapshot) {
+    private StagedChange stageChange(
+            Key key, byte[] recordKey, RecordLookup current, Change change, ReadView snapshot) {
         return switch (change) {
             case Change.Store(StoredRecord record, var _) ->
-                    new StagedChange(change, () -> put(key, recordKey, record, held, snapshot));
-            case Change.Remove _ when held instanceof RecordLookup.Found ->
-                    new StagedChange(change, () -> remove(key, recordKey, held, snapshot));
+                    new StagedChange(change, () -> put(key, recordKey, record, current, snapshot));
+            case Change.Remove _ when current instanceof RecordLookup.Found ->
+                    new StagedChange(change, () -> remove(key, recordKey, current, snapshot));
             case Change.Remove _,
-                    Change.Keep _,
-                    Change.Differs _,
-                    Change.Dropped _,
+                    Change.Unchanged _,
+                    Change.VersionMismatch _,
+                    Change.HintDropped _,
                     Change.WriteRejection _ ->
-                    StagedChange.toLeave(change);
+                    StagedChange.noOp(change);
         };
     }
 
-    private void remove(Key key, byte[] recordKey, RecordLookup held, ReadView snapshot) {
-        group.list(KeyCodec.listingKeyOf(recordKey), false);
-        group.put(key, recordKey, null, held);
-        ChangeIndex changes = indexOf(key, snapshot);
+    private void remove(Key key, byte[] recordKey, RecordLookup current, ReadView snapshot) {
+        group.setListed(KeyCodec.listingKeyOf(recordKey), false);
+        group.put(key, recordKey, null, current);
+        ChangeIndex changes = changeIndexFor(key, snapshot);
         if (changes != null) {
             changes.remove(key, false);
         }
-        moveExpiry(recordKey, held.siblings().nextExpiryMillis(), Value.NEVER);
-        noteTotals(recordKey, held, null, snapshot);
-        side(snapshot).unlist(recordKey);
+        moveExpiry(recordKey, current.siblings().nextExpiryMillis(), Value.NEVER);
+        updateFoldIndex(recordKey, current, null, snapshot);
+        sideTransaction(snapshot).removeFromPurgeIndex(recordKey);
     }
 
-    private void noteTotals(
-            byte[] recordKey, RecordLookup held, @Nullable StoredRecord after, ReadView snapshot) {
-        if (held instanceof RecordLookup.Damaged
-                || hasManyEntries(held.siblings())
-                || (after != null && hasManyEntries(after.siblings()))) {
-            side(snapshot).noteTotals(recordKey, after);
+    private void updateFoldIndex(
+            byte[] recordKey,
+            RecordLookup current,
+            @Nullable StoredRecord after,
+            ReadView snapshot) {
+        if (current instanceof RecordLookup.Corrupt
+                || mayNeedCounterFolding(current.siblings())
+                || (after != null && mayNeedCounterFolding(after.siblings()))) {
+            sideTransaction(snapshot).updateFoldIndex(recordKey, after);
         }
     }
 
-    private static boolean hasManyEntries(Siblings siblings) {
-        return siblings.values().size() > Folding.KEPT_TOTALS && siblings.hasEntries();
+    private static boolean mayNeedCounterFolding(Siblings siblings) {
+        return siblings.values().size() > CounterFolding.MAX_UNFOLDED_TOTALS
+                && siblings.hasMapEntries();
     }
 
     private void moveExpiry(byte[] recordKey, long fromMillis, long toMillis) {
         if (fromMillis != toMillis) {
-            ExpiryRows.move(group.changing(), false, recordKey, fromMillis, toMillis);
+            ExpiryRows.move(group.getOrCreateChanges(), false, recordKey, fromMillis, toMillis);
         }
     }
 
-    private RecordLookup held(byte[] recordKey, ReadView snapshot) {
-        RecordLookup applied = group.record(recordKey);
-        RecordLookup synced = applied != null ? applied : above.get(recordKey);
-        return synced != null ? synced : snapshot.record(recordKey);
+    private RecordLookup readCurrent(byte[] recordKey, ReadView snapshot) {
+        RecordLookup unsynced = group.record(recordKey);
+        RecordLookup buffered = unsynced != null ? unsynced : overlays.get(recordKey);
+        return buffered != null ? buffered : snapshot.record(recordKey);
     }
 
     private void put(
-            Key key, byte[] recordKey, StoredRecord record, RecordLookup held, ReadView snapshot) {
+            Key key,
+            byte[] recordKey,
+            StoredRecord record,
+            RecordLookup current,
+            ReadView snapshot) {
         // A listing shows whatever a point read has found, so the record comes last.
-        if (!(held instanceof RecordLookup.Found)) {
-            group.list(KeyCodec.listingKeyOf(recordKey), true);
+        if (!(current instanceof RecordLookup.Found)) {
+            group.setListed(KeyCodec.listingKeyOf(recordKey), true);
         }
-        group.put(key, recordKey, record, held);
-        ChangeIndex changes = indexOf(key, snapshot);
-        if (changes != null && !record.siblings().equals(held.siblings())) {
-            changes.move(key, false, Stamp.of(key, record.siblings()));
+        group.put(key, recordKey, record, current);
+        ChangeIndex changes = changeIndexFor(key, snapshot);
+        if (changes != null && !record.siblings().equals(current.siblings())) {
+            changes.moveToEnd(key, false, Stamp.of(key, record.siblings()));
         }
         moveExpiry(
                 recordKey,
-                held.siblings().nextExpiryMillis(),
+                current.siblings().nextExpiryMillis(),
                 record.siblings().nextExpiryMillis());
-        noteTotals(recordKey, held, record, snapshot);
-        if (Purge.awaits(record, settings.keptIdle())) {
-            side(snapshot).list(key, recordKey, record);
-        } else if (held instanceof RecordLookup.Damaged
-                || (held instanceof RecordLookup.Found(StoredRecord before)
-                        && Purge.awaits(before, settings.keptIdle()))) {
-            side(snapshot).unlist(recordKey);
+        updateFoldIndex(recordKey, current, record, snapshot);
+        if (Purge.isCandidate(record, settings.maxPrunableEntries())) {
+            sideTransaction(snapshot).indexForPurge(key, recordKey, record);
+        } else if (current instanceof RecordLookup.Corrupt
+                || (current instanceof RecordLookup.Found(StoredRecord before)
+                        && Purge.isCandidate(before, settings.maxPrunableEntries()))) {
+            sideTransaction(snapshot).removeFromPurgeIndex(recordKey);
         }
     }
 
     /** Merges rejected because replicas disagreed under the same context. */
-    LongAdder diverged() {
-        return diverged;
+    LongAdder divergedCount() {
+        return divergedCount;
     }
 }

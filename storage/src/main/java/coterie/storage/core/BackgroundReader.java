@@ -1,16 +1,16 @@
 package coterie.storage.core;
 
 import coterie.ring.Partitioner;
-import coterie.storage.Cell;
-import coterie.storage.CellListing;
 import coterie.storage.ChangeScan;
 import coterie.storage.Listing;
 import coterie.storage.RangeScan;
+import coterie.storage.RegisterListing;
+import coterie.storage.RegisterRow;
 import coterie.storage.Scan;
 import coterie.storage.TableScan;
-import coterie.storage.table.CellRows;
-import coterie.storage.table.ChangeRows;
-import coterie.storage.table.SideReader;
+import coterie.storage.table.ChangeIndexRows;
+import coterie.storage.table.RegisterRowReader;
+import coterie.storage.table.SideTableReader;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,100 +21,111 @@ import org.jspecify.annotations.Nullable;
 final class BackgroundReader {
 
     private final Tables tables;
-    private final WriteBuffers layers;
+    private final WriteBuffers buffers;
     private final Writer writer;
-    private final EngineRuntime host;
+    private final EngineRuntime runtime;
     private final Partitioner partitioner;
-    private final DotSequence dots;
+    private final DotSequence dotSequence;
 
     BackgroundReader(
             Tables tables,
-            WriteBuffers layers,
+            WriteBuffers buffers,
             Writer writer,
-            EngineRuntime host,
+            EngineRuntime runtime,
             Partitioner partitioner,
-            DotSequence dots) {
+            DotSequence dotSequence) {
         this.partitioner = partitioner;
-        this.dots = dots;
+        this.dotSequence = dotSequence;
         this.tables = tables;
-        this.layers = layers;
+        this.buffers = buffers;
         this.writer = writer;
-        this.host = host;
+        this.runtime = runtime;
     }
 
     /** Always responds, with null if nothing could be read. */
     <P> void scan(
-            TableScan<P> scan, SideReader.Unreadable unreadable, Consumer<@Nullable P> listener) {
-        boolean isTaken =
-                !writer.hasEnded()
-                        && host.readMuch(
+            TableScan<P> scan,
+            SideTableReader.UnreadableHintListener onCorruptHint,
+            Consumer<@Nullable P> listener) {
+        boolean isScheduled =
+                !writer.isTerminated()
+                        && runtime.submitBackgroundRead(
                                 scan instanceof RangeScan,
                                 () -> {
-                                    P page = read(scan, unreadable);
-                                    host.post(() -> listener.accept(page));
+                                    P page = tryReadPage(scan, onCorruptHint);
+                                    runtime.post(() -> listener.accept(page));
                                 });
-        if (!isTaken) {
-            host.post(() -> listener.accept(null));
+        if (!isScheduled) {
+            runtime.post(() -> listener.accept(null));
         }
     }
 
-    private <P> @Nullable P read(TableScan<P> scan, SideReader.Unreadable unreadable) {
-        if (writer.hasEnded()) {
+    private <P> @Nullable P tryReadPage(
+            TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
+        if (writer.isTerminated()) {
             return null;
         }
         try {
-            return page(scan, unreadable);
+            return readPage(scan, onCorruptHint);
         } catch (ClosedStoreException _) {
-            host.log().log(System.Logger.Level.DEBUG, "closed while reading");
+            runtime.logger().log(System.Logger.Level.DEBUG, "closed while reading");
         } catch (RuntimeException e) {
-            host.log().log(System.Logger.Level.ERROR, "a scan failed", e);
+            runtime.logger().log(System.Logger.Level.ERROR, "a scan failed", e);
         }
         return null;
     }
 
     /** A key that moved during the walk could be missed at both of its positions. */
-    private ChangeScan.@Nullable Result changes(ChangeScan scan) {
-        long sequence = dots.state().sequence();
-        OverlayStack above = layers.synced();
-        try (ReadView view = tables.background().renew()) {
-            return new ChangeRows(new LayeredRows(above, view)).page(scan, partitioner, sequence);
+    private ChangeScan.@Nullable Result readChanges(ChangeScan scan) {
+        long sequence = dotSequence.state().sequence();
+        OverlayStack overlays = buffers.syncedOverlays();
+        try (ReadView view = tables.scanView().open()) {
+            return new ChangeIndexRows(new LayeredRows(overlays, view))
+                    .page(scan, partitioner, sequence);
         }
     }
 
     /** The partition's cell says whether the others are complete, so it must not be newer. */
-    private CellListing.Result cellRange(RangeScan.OfCells scan) {
-        Cell own;
-        OverlayStack above = layers.synced();
-        try (ReadView view = tables.background().renew()) {
-            own = CellRows.own(new LayeredRows(above, view), scan.keys().partition());
+    private RegisterListing.Result readRegisterRange(RangeScan.OfRegisters scan) {
+        RegisterRow partitionRow;
+        OverlayStack overlays = buffers.syncedOverlays();
+        try (ReadView view = tables.scanView().open()) {
+            partitionRow =
+                    RegisterRowReader.partitionRow(
+                            new LayeredRows(overlays, view), scan.keys().partition());
         }
-        above = layers.synced();
-        try (ReadView view = tables.background().renew()) {
-            return new CellListing.Result(own, new PageReader(above, view).cellRange(scan));
+        overlays = buffers.syncedOverlays();
+        try (ReadView view = tables.scanView().open()) {
+            return new RegisterListing.Result(
+                    partitionRow, new PageReader(overlays, view).registerRange(scan));
         }
     }
 
     @SuppressWarnings("unchecked") // each scan declares the result that it gets
-    private <P> @Nullable P page(TableScan<P> scan, SideReader.Unreadable unreadable) {
-        if (scan instanceof RangeScan.OfCells cells) {
-            return (P) cellRange(cells);
+    private <P> @Nullable P readPage(
+            TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
+        if (scan instanceof RangeScan.OfRegisters registerScan) {
+            return (P) readRegisterRange(registerScan);
         }
         ChangeScan.Result changes =
-                scan instanceof ChangeScan wanted ? layers.together(() -> changes(wanted)) : null;
-        if (scan instanceof ChangeScan wanted && (changes == null || wanted.filter().ofCells())) {
+                scan instanceof ChangeScan changeScan
+                        ? buffers.readAtomically(() -> readChanges(changeScan))
+                        : null;
+        if (scan instanceof ChangeScan changeScan
+                && (changes == null || changeScan.filter().forRegisters())) {
             return (P) changes;
         }
         // Records show what reads show. The other tables show only what is synced.
-        OverlayStack above =
+        OverlayStack overlays =
                 scan instanceof Scan
                                 || scan instanceof Listing
                                 || scan instanceof RangeScan.OfRecords
-                        ? layers.visible()
-                        : layers.synced();
-        try (ReadView view = tables.background().renew()) {
-            PageReader reader = new PageReader(above, view);
+                        ? buffers.visibleOverlays()
+                        : buffers.syncedOverlays();
+        try (ReadView view = tables.scanView().open()) {
+            PageReader reader = new PageReader(overlays, view);
             return changes == null
-                    ? reader.read(scan, unreadable)
+                    ? reader.read(scan, onCorruptHint)
                     : (P) reader.withContexts(changes, partitioner);
         }
     }

@@ -16,37 +16,37 @@ import org.jspecify.annotations.Nullable;
 final class BucketNames {
 
     private final Tables tables;
-    private final WriteBuffers layers;
+    private final WriteBuffers buffers;
 
-    BucketNames(Tables tables, WriteBuffers layers) {
+    BucketNames(Tables tables, WriteBuffers buffers) {
         this.tables = tables;
-        this.layers = layers;
+        this.buffers = buffers;
     }
 
     /** Those of records, or of cells that are listed. */
-    SortedSet<String> all(boolean ofCells) throws MalformedException {
-        ShardTable index = ofCells ? ShardTable.CELL_LISTING : ShardTable.LISTING;
+    SortedSet<String> list(boolean forRegisters) throws MalformedException {
+        ShardTable index = forRegisters ? ShardTable.REGISTER_LISTING : ShardTable.LISTING;
         SortedSet<String> buckets = new TreeSet<>();
-        for (byte[] row = next(index, new byte[1]); row != null; ) {
+        for (byte[] row = ceilingKey(index, new byte[1]); row != null; ) {
             String bucket = KeyCodec.decodeListingKey(ByteBuffer.wrap(row)).bucket();
             buckets.add(bucket);
             // A zero ends the bucket's name, so a one there stands behind all of its keys.
-            byte[] behind = Arrays.copyOf(row, Short.BYTES + bucket.length() + 1);
-            behind[behind.length - 1] = 1;
-            row = next(index, behind);
+            byte[] afterBucket = Arrays.copyOf(row, Short.BYTES + bucket.length() + 1);
+            afterBucket[afterBucket.length - 1] = 1;
+            row = ceilingKey(index, afterBucket);
         }
         return buckets;
     }
 
     /** The first listing key from there on, or null. */
-    private byte @Nullable [] next(ShardTable index, byte[] from) {
-        OverlayStack above = layers.synced();
-        try (ReadView view = tables.background().renew();
-                MergingCursor walk =
-                        new MergingCursor(above, view, index, MergingCursor.ANY_PREFIX, from)) {
-            while (walk.next()) {
-                if (walk.value() != null) {
-                    return walk.key();
+    private byte @Nullable [] ceilingKey(ShardTable index, byte[] from) {
+        OverlayStack overlays = buffers.syncedOverlays();
+        try (ReadView view = tables.scanView().open();
+                MergingCursor cursor =
+                        new MergingCursor(overlays, view, index, MergingCursor.ANY_PREFIX, from)) {
+            while (cursor.next()) {
+                if (cursor.value() != null) {
+                    return cursor.key();
                 }
             }
             return null;

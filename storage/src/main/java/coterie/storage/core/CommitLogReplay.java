@@ -4,10 +4,10 @@ import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.log.CommitLog;
-import coterie.storage.log.Tail;
-import coterie.storage.table.CellRows;
+import coterie.storage.log.LogTail;
+import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.ShardTable;
-import coterie.storage.table.SideReader;
+import coterie.storage.table.SideTableReader;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import java.io.IOException;
@@ -29,39 +29,39 @@ final class CommitLogReplay {
     static final long MAX_BATCH_BYTES = 16L << 20;
 
     private final Tables tables;
-    private final CommitLog log;
-    private final DiskSpace space;
+    private final CommitLog commitLog;
+    private final DiskSpace diskSpace;
     private final Partitioner partitioner;
-    private final System.Logger reports;
-    private final long memoryBytes;
+    private final System.Logger logger;
+    private final long maxMemtableBytes;
     private final KeyedHash hash;
-    private final TreeRecovery trees;
-    private Memtable rows;
-    private boolean lacksValues;
+    private final TreeRecovery treeRecovery;
+    private Memtable memtable;
+    private boolean hasIncompleteDelta;
 
     /**
      * Opens nothing yet.
      *
-     * @param space whose reserve is given up where the disk is too full for what the log holds
-     * @param memoryBytes how much may gather before it goes into the tables
+     * @param diskSpace whose reserve is given up where the disk is too full for what the log holds
+     * @param maxMemtableBytes how much may gather before it goes into the tables
      */
     CommitLogReplay(
             Tables tables,
-            CommitLog log,
-            DiskSpace space,
+            CommitLog commitLog,
+            DiskSpace diskSpace,
             Partitioner partitioner,
-            long memoryBytes,
+            long maxMemtableBytes,
             KeyedHash hash,
-            System.Logger reports) {
+            System.Logger logger) {
         this.tables = tables;
-        this.log = log;
-        this.space = space;
+        this.commitLog = commitLog;
+        this.diskSpace = diskSpace;
         this.partitioner = partitioner;
-        this.reports = reports;
-        this.memoryBytes = memoryBytes;
+        this.logger = logger;
+        this.maxMemtableBytes = maxMemtableBytes;
         this.hash = hash;
-        this.trees = new TreeRecovery(tables, partitioner, reports);
-        this.rows = new Memtable(hash);
+        this.treeRecovery = new TreeRecovery(tables, partitioner, logger);
+        this.memtable = new Memtable(hash);
     }
 
     /**
@@ -70,35 +70,44 @@ final class CommitLogReplay {
      * @throws IOException if the log cannot be read, or there is no room
      */
     ShardState recover() throws IOException {
-        ShardState stored = tables.readState();
-        if (stored != null && stored.clean()) {
-            trees.afterShutdown(stored);
-            return stored;
+        ShardState storedState = tables.readState();
+        if (storedState != null && storedState.isCleanShutdown()) {
+            treeRecovery.recoverAfterShutdown(storedState);
+            return storedState;
         }
-        Tail tail = stored == null ? log.latest() : log.tail(stored.run(), stored.commits());
+        LogTail tail =
+                storedState == null
+                        ? commitLog.latestTail()
+                        : commitLog.tail(storedState.runId(), storedState.commitNumber());
         tail.sync();
-        if (stored != null) {
-            trees.afterCrash(stored, tail);
+        if (storedState != null) {
+            treeRecovery.recoverAfterCrash(storedState, tail);
         }
-        ShardState last = replay(tail, stored);
-        if (stored != null && last != null) {
-            if (last.run() != stored.run()) {
-                trees.discard();
+        ShardState lastState = replay(tail, storedState);
+        if (storedState != null && lastState != null) {
+            if (lastState.runId() != storedState.runId()) {
+                treeRecovery.discard();
             }
-            return last;
+            return lastState;
         }
-        return hasCells() ? commit(last, fromScratch(last), true) : fromScratch(last);
+        return hasPartitionRows()
+                ? commit(lastState, stateAfterDataLoss(lastState), true)
+                : stateAfterDataLoss(lastState);
     }
 
     /** The Merkle trees, after {@link #recover}. */
     TreeUpdater trees() {
-        return trees.trees();
+        return treeRecovery.trees();
     }
 
-    private boolean hasCells() {
-        try (ReadView view = tables.writing().renew()) {
+    private boolean hasPartitionRows() {
+        try (ReadView view = tables.writerView().open()) {
             return partitioner.all().stream()
-                    .anyMatch(one -> view.get(ShardTable.CELLS, CellRows.ownKey(one)) != null);
+                    .anyMatch(partition ->
+                            view.get(
+                                            ShardTable.REGISTERS,
+                                            RegisterRowReader.partitionRowKey(partition))
+                                    != null);
         }
     }
 
@@ -106,105 +115,127 @@ final class CommitLogReplay {
      * A shard that is new, or whose state or log is damaged. Its numbers go on above all that its
      * tables know, since they may hold rows of entries that are lost.
      */
-    private ShardState fromScratch(@Nullable ShardState last) {
-        long above;
-        try (ReadView view = tables.writing().renew()) {
-            above = SideReader.greatestNumber(view);
+    private ShardState stateAfterDataLoss(@Nullable ShardState lastState) {
+        long highestCounter;
+        try (ReadView view = tables.writerView().open()) {
+            highestCounter = SideTableReader.maxStoredSequenceNumber(view);
         }
-        if (last != null) {
-            above = Math.max(above, Math.max(last.sequence(), last.commits()));
+        if (lastState != null) {
+            highestCounter =
+                    Math.max(
+                            highestCounter,
+                            Math.max(lastState.sequence(), lastState.commitNumber()));
         }
-        return new ShardState(0, above, false, above, true, 0);
+        return new ShardState(0, highestCounter, false, highestCounter, true, 0);
     }
 
-    private @Nullable ShardState replay(Tail tail, @Nullable ShardState stored) throws IOException {
-        ShardState last = stored;
-        boolean damaged = tail.isDamaged();
-        for (long number : tail.numbers()) {
+    private @Nullable ShardState replay(LogTail tail, @Nullable ShardState storedState)
+            throws IOException {
+        ShardState lastState = storedState;
+        boolean isCorrupt = tail.hasGap();
+        for (long entryNumber : tail.entryNumbers()) {
             try {
-                last = LogEntry.decode(tail.read(number), this::complete, rows::put);
+                lastState =
+                        LogEntry.decode(tail.read(entryNumber), this::expandDelta, memtable::put);
             } catch (MalformedException e) {
-                reports.log(System.Logger.Level.ERROR, "entry " + number + " of the log", e);
-                damaged = true;
+                logger.log(System.Logger.Level.ERROR, "entry " + entryNumber + " of the log", e);
+                isCorrupt = true;
             }
-            if (last != null && rows.bytes() >= memoryBytes) {
-                storeRows(last);
+            if (lastState != null && memtable.bytes() >= maxMemtableBytes) {
+                storeRows(lastState);
             }
         }
-        damaged |= lacksValues;
+        isCorrupt |= hasIncompleteDelta;
         // The last entry may have been cut short by the crash, unless a drain had begun with it.
-        damaged |= last != null && last.commits() < tables.readUnfinished();
-        if (last == null || (tail.numbers().isEmpty() && !damaged)) {
-            return last;
+        isCorrupt |=
+                lastState != null && lastState.commitNumber() < tables.readPartialFlushCommit();
+        if (lastState == null || (tail.entryNumbers().isEmpty() && !isCorrupt)) {
+            return lastState;
         }
-        if (damaged) {
-            tables.damaged().increment();
-            reports.log(
+        if (isCorrupt) {
+            tables.corruptionCount().increment();
+            logger.log(
                     System.Logger.Level.ERROR,
                     "the commit log is corrupt, and this node may have lost acknowledged writes; it"
                             + " will repair from the other replicas");
         }
-        reports.log(
+        logger.log(
                 System.Logger.Level.INFO,
-                "replayed " + tail.numbers().size() + " groups of updates from the commit log");
-        return commit(last, damaged ? fromScratch(last) : last, damaged || stored == null);
+                "replayed "
+                        + tail.entryNumbers().size()
+                        + " groups of updates from the commit log");
+        return commit(
+                lastState,
+                isCorrupt ? stateAfterDataLoss(lastState) : lastState,
+                isCorrupt || storedState == null);
     }
 
     /** The key's previous record was replayed too, unless a part of the log is lost. */
-    private @Nullable Siblings complete(byte[] recordKey, SiblingsDelta delta) {
-        RecordLookup previous = rows.record(recordKey);
+    private @Nullable Siblings expandDelta(byte[] recordKey, SiblingsDelta delta) {
+        RecordLookup previous = memtable.record(recordKey);
         if (previous == null) {
-            try (ReadView view = tables.writing().renew()) {
+            try (ReadView view = tables.writerView().open()) {
                 previous = view.record(recordKey);
             }
         }
-        Siblings whole = delta.complete(previous.siblings());
-        boolean isWhole = whole != null && whole.values().size() == delta.outline().values().size();
-        lacksValues |= !isWhole;
-        return isWhole ? whole : null;
+        Siblings expanded = delta.fillInOmittedValues(previous.siblings());
+        boolean isComplete =
+                expanded != null
+                        && expanded.values().size() == delta.partialSiblings().values().size();
+        hasIncompleteDelta |= !isComplete;
+        return isComplete ? expanded : null;
     }
 
     /**
      * Stores what has gathered, and at last a state. Until then the old one stays, so that a start
      * after another crash finds the same entries and the same damage.
      */
-    private ShardState commit(@Nullable ShardState last, ShardState state, boolean damaged)
+    private ShardState commit(@Nullable ShardState lastState, ShardState state, boolean isCorrupt)
             throws IOException {
-        if (damaged) {
+        if (isCorrupt) {
             partitioner
                     .all()
-                    .forEach(one -> rows.put(ShardTable.CELLS, CellRows.ownKey(one), null));
+                    .forEach(partition ->
+                            memtable.put(
+                                    ShardTable.REGISTERS,
+                                    RegisterRowReader.partitionRowKey(partition),
+                                    null));
         }
-        storeRows(last);
-        ShardState stored = damaged ? state.asStartedEmpty() : state;
-        withReserve(() -> tables.commitState(stored));
-        return stored;
+        storeRows(lastState);
+        ShardState storedState = isCorrupt ? state.withPossibleDataLoss() : state;
+        retryIfDiskFull(() -> tables.commitState(storedState));
+        return storedState;
     }
 
     /**
-     * @param last the state after the last entry that has gathered, or null if there was none
+     * @param lastState the state after the last entry that has gathered, or null if there was none
      */
-    private void storeRows(@Nullable ShardState last) throws IOException {
-        Memtable.Batch batch = rows.batch();
-        long unfinished = Math.max(tables.readUnfinished(), last == null ? 0 : last.commits());
-        for (int stored = 0; stored < batch.size(); ) {
-            int from = stored;
-            int to = batch.endWithin(from, MAX_BATCH_BYTES);
-            withReserve(() -> tables.commitPiece(into -> batch.store(from, to, into), unfinished));
-            stored = to;
+    private void storeRows(@Nullable ShardState lastState) throws IOException {
+        Memtable.Batch batch = memtable.batch();
+        long partialFlushCommit =
+                Math.max(
+                        tables.readPartialFlushCommit(),
+                        lastState == null ? 0 : lastState.commitNumber());
+        for (int storedRows = 0; storedRows < batch.size(); ) {
+            int from = storedRows;
+            int to = batch.chunkEnd(from, MAX_BATCH_BYTES);
+            retryIfDiskFull(() ->
+                    tables.commitChunk(
+                            transaction -> batch.store(from, to, transaction), partialFlushCommit));
+            storedRows = to;
         }
-        rows = new Memtable(hash);
+        memtable = new Memtable(hash);
     }
 
-    private void withReserve(EngineRuntime.Work commit) throws IOException {
+    private void retryIfDiskFull(EngineRuntime.DiskTask commit) throws IOException {
         try {
             commit.run();
         } catch (IOException e) {
-            if (!DiskSpaceGuard.explains(space, e)) {
+            if (!DiskSpaceGuard.isDiskFullError(diskSpace, e)) {
                 throw e;
             }
-            space.releaseReserve();
-            log.shrink();
+            diskSpace.releaseReserve();
+            commitLog.freeDiskSpace();
             commit.run();
         }
     }

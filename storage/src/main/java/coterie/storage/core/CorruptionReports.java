@@ -11,29 +11,29 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class CorruptionReports {
 
     /** The most that wait; for one beyond, no tree of the shard is trusted any more. */
-    static final int MAX_WAITING = 1_024;
+    static final int CAPACITY = 1_024;
 
-    private final LinkedBlockingQueue<byte[]> keys = new LinkedBlockingQueue<>(MAX_WAITING);
+    private final LinkedBlockingQueue<byte[]> keys = new LinkedBlockingQueue<>(CAPACITY);
     private final AtomicBoolean overflowed = new AtomicBoolean();
 
     /** A record under this key failed its checksum. */
-    void met(byte[] recordKey) {
+    void report(byte[] recordKey) {
         if (!keys.offer(recordKey)) {
             overflowed.set(true);
         }
     }
 
     /** Hands over what was reported. On the writer's thread. */
-    void drain(TreeUpdater upkeep) {
-        for (byte[] next = keys.poll(); next != null; next = keys.poll()) {
+    void drainTo(TreeUpdater treeUpdater) {
+        for (byte[] recordKey = keys.poll(); recordKey != null; recordKey = keys.poll()) {
             try {
-                upkeep.damaged(ReadView.keyOf(next));
+                treeUpdater.onCorruptRecord(ReadView.keyOf(recordKey));
             } catch (MalformedException e) {
                 throw new IllegalStateException("a record was read under no key", e);
             }
         }
         if (overflowed.getAndSet(false)) {
-            upkeep.distrustAll();
+            treeUpdater.markAllUntrusted();
         }
     }
 }

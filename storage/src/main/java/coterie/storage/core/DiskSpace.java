@@ -12,7 +12,7 @@ public interface DiskSpace {
     long usableBytes() throws IOException;
 
     /** Whether a fault will pass once there is room. */
-    boolean isNoSpace(IOException fault);
+    boolean isDiskFullError(IOException error);
 
     /** How large the reserve is. */
     long reserveBytes();

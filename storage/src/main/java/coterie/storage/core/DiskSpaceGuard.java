@@ -21,44 +21,44 @@ final class DiskSpaceGuard {
      * How much more a batch writes than its values take: copies of the tree's pages, and runs that
      * do not fit.
      */
-    private static final int AMPLIFICATION = 4;
+    private static final int WRITE_AMPLIFICATION = 4;
 
     /**
-     * With so much left, hardly anybody fills the disk within {@link #GOOD_NANOS}. Whoever does
-     * makes the group fail where the log is to grow, and nothing of it is lost.
+     * With so much left, hardly anybody fills the disk within {@link #CACHE_TTL_NANOS}. Whoever
+     * does makes the group fail where the log is to grow, and nothing of it is lost.
      */
-    private static final long PLENTY_BYTES = 1L << 30;
+    private static final long CACHE_THRESHOLD_BYTES = 1L << 30;
 
     /** How long an answer of the disk is good where there is plenty. */
-    private static final long GOOD_NANOS = 50_000_000;
+    private static final long CACHE_TTL_NANOS = 50_000_000;
 
     private final Tables tables;
     private final DiskSpace space;
     private final long mapMaxBytes;
-    private final EngineRuntime host;
+    private final EngineRuntime runtime;
     private long usableBytes;
-    private long askedAt;
+    private long lastCheckNanos;
     private volatile boolean full;
 
-    DiskSpaceGuard(Tables tables, DiskSpace space, long mapMaxBytes, EngineRuntime host)
+    DiskSpaceGuard(Tables tables, DiskSpace space, long mapMaxBytes, EngineRuntime runtime)
             throws IOException {
         this.tables = tables;
         this.space = space;
         this.mapMaxBytes = mapMaxBytes;
-        this.host = host;
-        rebuildIfRoom();
+        this.runtime = runtime;
+        rebuildReserveIfPossible();
     }
 
     /** Whether ordinary writes of so many bytes together may go on. */
-    boolean forWrites(long batchBytes) {
+    boolean hasSpaceForWrites(long batchBytes) {
         try {
             if (!space.hasReserve()) {
-                rebuildIfRoom();
+                rebuildReserveIfPossible();
             }
             full =
                     !space.hasReserve()
-                            || available(mapMaxBytes - space.reserveBytes(), batchBytes)
-                                    < need(batchBytes);
+                            || availableBytes(mapMaxBytes - space.reserveBytes(), batchBytes)
+                                    < requiredBytes(batchBytes);
             return !full;
         } catch (IOException e) {
             full = true;
@@ -70,9 +70,10 @@ final class DiskSpaceGuard {
      * Makes room for deletes of so many bytes together, out of the reserve if need be; false if
      * there is none left.
      */
-    boolean forDeletes(long batchBytes) {
+    boolean makeSpaceForDeletes(long batchBytes) {
         try {
-            if (available(mapMaxBytes, batchBytes) < need(batchBytes) && space.hasReserve()) {
+            if (availableBytes(mapMaxBytes, batchBytes) < requiredBytes(batchBytes)
+                    && space.hasReserve()) {
                 space.releaseReserve();
             }
             return true;
@@ -85,9 +86,9 @@ final class DiskSpaceGuard {
     boolean releaseReserve() {
         full = true;
         try {
-            boolean had = space.hasReserve() && space.reserveBytes() > 0;
+            boolean hadReserve = space.hasReserve() && space.reserveBytes() > 0;
             space.releaseReserve();
-            return had;
+            return hadReserve;
         } catch (IOException e) {
             return false;
         }
@@ -97,52 +98,55 @@ final class DiskSpaceGuard {
      * Whether a commit failed for want of room: LMDB takes a write that was cut short for a fault
      * of the disk, so it counts how little is left, too.
      */
-    boolean explains(IOException fault) {
-        return explains(space, fault);
+    boolean isDiskFullError(IOException error) {
+        return isDiskFullError(space, error);
     }
 
-    static boolean explains(DiskSpace space, IOException fault) {
+    static boolean isDiskFullError(DiskSpace space, IOException error) {
         try {
-            return space.isNoSpace(fault) || space.usableBytes() < HEADROOM_BYTES;
+            return space.isDiskFullError(error) || space.usableBytes() < HEADROOM_BYTES;
         } catch (IOException _) {
             return false;
         }
     }
 
     /** Once writes would find room beside it, be it within the file. */
-    private void rebuildIfRoom() throws IOException {
-        long beside = space.usableBytes() - space.reserveBytes();
-        if (!space.hasReserve() && beside >= 0 && beside + freeWithin() >= 2 * HEADROOM_BYTES) {
+    private void rebuildReserveIfPossible() throws IOException {
+        long freeAfterReserve = space.usableBytes() - space.reserveBytes();
+        if (!space.hasReserve()
+                && freeAfterReserve >= 0
+                && freeAfterReserve + freePageBytes() >= 2 * HEADROOM_BYTES) {
             space.rebuildReserve();
         }
     }
 
-    private long freeWithin() {
-        TableUsage fill = tables.fill(Reader.WRITER);
-        return Math.max(0, fill.endBytes() - fill.usedBytes());
+    private long freePageBytes() {
+        TableUsage usage = tables.usage(Reader.WRITER);
+        return Math.max(0, usage.endBytes() - usage.usedBytes());
     }
 
-    private static long need(long batchBytes) {
-        return HEADROOM_BYTES + AMPLIFICATION * batchBytes;
+    private static long requiredBytes(long batchBytes) {
+        return HEADROOM_BYTES + WRITE_AMPLIFICATION * batchBytes;
     }
 
     /**
      * What a batch may use: quickly answered where the file's own end is far, else with its free
      * pages counted.
      */
-    private long available(long mapLimit, long batchBytes) throws IOException {
-        long growth = Math.min(usableBytes(batchBytes), mapLimit - tables.endBytes());
-        if (growth >= need(batchBytes)) {
-            return growth;
+    private long availableBytes(long mapLimit, long batchBytes) throws IOException {
+        long maxGrowthBytes = Math.min(usableBytes(batchBytes), mapLimit - tables.endBytes());
+        if (maxGrowthBytes >= requiredBytes(batchBytes)) {
+            return maxGrowthBytes;
         }
-        return Math.max(0, growth) + freeWithin();
+        return Math.max(0, maxGrowthBytes) + freePageBytes();
     }
 
     private long usableBytes(long batchBytes) throws IOException {
-        long now = host.nanos();
-        if (usableBytes < PLENTY_BYTES + need(batchBytes) || now - askedAt > GOOD_NANOS) {
+        long now = runtime.nanos();
+        if (usableBytes < CACHE_THRESHOLD_BYTES + requiredBytes(batchBytes)
+                || now - lastCheckNanos > CACHE_TTL_NANOS) {
             usableBytes = space.usableBytes();
-            askedAt = now;
+            lastCheckNanos = now;
         }
         return usableBytes;
     }

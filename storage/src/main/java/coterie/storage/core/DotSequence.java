@@ -9,40 +9,40 @@ import org.jspecify.annotations.Nullable;
 final class DotSequence implements DotSource {
 
     private final RandomGenerator random;
-    private final long run;
+    private final long runId;
     private volatile long incarnation;
     private volatile ShardState state;
-    private volatile boolean mayKeep;
-    private boolean isInherited;
+    private volatile boolean canKeepIncarnation;
+    private boolean isIncarnationFromLastRun;
     private long sequence;
 
     /**
-     * @param run the random number of this start, which the log's entries bear
+     * @param runId the random number of this start, which the log's entries bear
      */
-    DotSequence(ShardState found, long run, RandomGenerator random) {
-        this.incarnation = found.incarnation();
-        this.sequence = found.sequence();
-        this.state = found;
+    DotSequence(ShardState recoveredState, long runId, RandomGenerator random) {
+        this.incarnation = recoveredState.incarnation();
+        this.sequence = recoveredState.sequence();
+        this.state = recoveredState;
         this.random = random;
-        this.run = run;
-        if (found.clean()) {
-            isInherited = true;
+        this.runId = runId;
+        if (recoveredState.isCleanShutdown()) {
+            isIncarnationFromLastRun = true;
         } else {
-            renew();
+            renewIncarnation();
         }
     }
 
     /** See {@link coterie.storage.StorageEngine#keepIncarnation}; from any thread. */
-    void keep() {
-        mayKeep = true;
+    void keepIncarnation() {
+        canKeepIncarnation = true;
     }
 
     /** To be called before a write is coordinated. */
-    void settle() {
-        if (isInherited && !mayKeep) {
-            renew();
+    void ensureSafeIncarnation() {
+        if (isIncarnationFromLastRun && !canKeepIncarnation) {
+            renewIncarnation();
         }
-        isInherited = false;
+        isIncarnationFromLastRun = false;
     }
 
     @Override
@@ -51,19 +51,19 @@ final class DotSequence implements DotSource {
     }
 
     @Override
-    public long last() {
+    public long lastCounter() {
         return sequence;
     }
 
     @Override
-    public long next() {
+    public long nextCounter() {
         return ++sequence;
     }
 
     @Override
-    public void renew() {
+    public void renewIncarnation() {
         incarnation = random.nextLong();
-        isInherited = false;
+        isIncarnationFromLastRun = false;
     }
 
     /** The state that the last commit has stored. From any thread. */
@@ -76,18 +76,20 @@ final class DotSequence implements DotSource {
      *
      * @param changes that it brings with it, or null for none
      */
-    ShardState next(boolean clean, @Nullable RowChanges changes) {
+    ShardState nextState(boolean isCleanShutdown, @Nullable RowChanges changes) {
         return new ShardState(
                 incarnation,
                 sequence,
-                clean,
-                state.commits() + 1,
-                changes == null ? state.startedEmpty() : changes.startedEmpty(state.startedEmpty()),
-                run);
+                isCleanShutdown,
+                state.commitNumber() + 1,
+                changes == null
+                        ? state.mayHaveLostData()
+                        : changes.mayHaveLostData(state.mayHaveLostData()),
+                runId);
     }
 
     /** The commit is done that stores this. */
-    void committed(ShardState stored) {
-        state = stored;
+    void onCommitted(ShardState committedState) {
+        state = committedState;
     }
 }

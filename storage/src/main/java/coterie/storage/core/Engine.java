@@ -3,17 +3,17 @@ package coterie.storage.core;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.CellListener;
-import coterie.storage.CellReader;
-import coterie.storage.CellUpdate;
+import coterie.storage.ChangeIndexStep;
 import coterie.storage.ChangeListener;
 import coterie.storage.CommitStep;
 import coterie.storage.DiscardCorruptHint;
-import coterie.storage.HintCount;
-import coterie.storage.IndexStep;
+import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
+import coterie.storage.RegisterReadListener;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
@@ -22,14 +22,14 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SortedTables.Reader;
-import coterie.storage.core.UpdateQueue.Offer;
-import coterie.storage.core.UpdateQueue.Pending;
-import coterie.storage.core.UpdateQueue.PendingCells;
+import coterie.storage.core.UpdateQueue.OfferResult;
+import coterie.storage.core.UpdateQueue.QueuedCommit;
+import coterie.storage.core.UpdateQueue.QueuedRegisterUpdate;
 import coterie.storage.core.UpdateQueue.QueuedRepairChange;
 import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.core.UpdateQueue.Work;
 import coterie.storage.log.CommitLog;
-import coterie.storage.log.Segments;
+import coterie.storage.log.SegmentStore;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
@@ -54,27 +54,27 @@ import org.jspecify.annotations.Nullable;
 public final class Engine implements StorageEngine {
 
     /** The log keeps this part of an overlay's memory for its drafts. */
-    private static final int DRAFTS_IN_OVERLAY = 8;
+    private static final int MEMTABLE_TO_LOG_BUFFER_RATIO = 8;
 
-    private final EngineRuntime host;
+    private final EngineRuntime runtime;
     private final Partitioner partitioner;
     private final Disk disk;
     private final Tables tables;
     private final CommitLog log;
-    private final WriteBuffers layers;
-    private final DotSequence dots;
-    private final long recoveredPosition;
-    private final DiskSpaceGuard room;
+    private final WriteBuffers buffers;
+    private final DotSequence dotSequence;
+    private final long recoveredCommitNumber;
+    private final DiskSpaceGuard diskSpace;
     private final UpdateQueue queue;
-    private final GroupCommit groups;
-    private final Flusher drain;
+    private final GroupCommit groupCommit;
+    private final Flusher flusher;
     private final Applier applier;
     private final Writer writer;
-    private final InlineReader inline;
-    private final BackgroundReader reader;
+    private final PointReader pointReader;
+    private final BackgroundReader backgroundReader;
 
     /** The persistent resources of a shard. */
-    public record Disk(SortedTables tables, Segments log, DiskSpace space) {}
+    public record Disk(SortedTables tables, SegmentStore log, DiskSpace space) {}
 
     private Engine(
             Disk disk,
@@ -82,40 +82,69 @@ public final class Engine implements StorageEngine {
             CommitLog log,
             Partitioner partitioner,
             StorageSettings settings,
-            EngineRuntime host)
+            EngineRuntime runtime)
             throws IOException {
-        this.host = host;
+        this.runtime = runtime;
         this.partitioner = partitioner;
         this.disk = disk;
         this.tables = tables;
         this.log = log;
-        long run = host.random().nextLong();
-        KeyedHash hash = new KeyedHash(run);
-        long memoryBytes = settings.overlayBytes();
+        long runId = runtime.random().nextLong();
+        KeyedHash hash = new KeyedHash(runId);
+        long memtableBytes = settings.memtableBytes();
         CommitLogReplay replay =
                 new CommitLogReplay(
-                        tables, log, disk.space(), partitioner, memoryBytes, hash, host.log());
-        ShardState found = replay.recover();
-        recoveredPosition = found.commits();
-        dots = new DotSequence(found, run, host.random());
+                        tables,
+                        log,
+                        disk.space(),
+                        partitioner,
+                        memtableBytes,
+                        hash,
+                        runtime.logger());
+        ShardState recoveredState = replay.recover();
+        recoveredCommitNumber = recoveredState.commitNumber();
+        dotSequence = new DotSequence(recoveredState, runId, runtime.random());
         ShardTrees trees =
-                new ShardTrees(tables, partitioner, replay.trees(), settings.leafRecords(), host);
-        ShardState opened = dots.next(false, null);
-        trees.begin(opened);
-        dots.committed(opened);
-        log.begin(run);
-        long records = tables.fill(Reader.WRITER).records();
-        layers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
-        room = new DiskSpaceGuard(tables, disk.space(), settings.map().maxBytes(), host);
-        drain = new Flusher(tables, log, layers, trees, room, host, opened.commits(), memoryBytes);
-        groups = new GroupCommit(tables, log, layers, drain, dots, trees, host);
-        applier = new Applier(tables, dots, partitioner, settings, host);
-        queue = new UpdateQueue(settings.queue(), host::wakeWriterSoon);
+                new ShardTrees(
+                        tables, partitioner, replay.trees(), settings.recordsPerLeaf(), runtime);
+        ShardState initialState = dotSequence.nextState(false, null);
+        trees.commitAtStartup(initialState);
+        dotSequence.onCommitted(initialState);
+        log.beginRun(runId);
+        long records = tables.usage(Reader.WRITER).records();
+        buffers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
+        diskSpace =
+                new DiskSpaceGuard(tables, disk.space(), settings.mapSize().maxBytes(), runtime);
+        flusher =
+                new Flusher(
+                        tables,
+                        log,
+                        buffers,
+                        trees,
+                        diskSpace,
+                        runtime,
+                        initialState.commitNumber(),
+                        memtableBytes);
+        groupCommit = new GroupCommit(tables, log, buffers, flusher, dotSequence, trees, runtime);
+        applier = new Applier(tables, dotSequence, partitioner, settings, runtime);
+        queue = new UpdateQueue(settings.queue(), runtime::wakeWriterSoon);
         writer =
                 new Writer(
-                        queue, layers, applier, groups, drain, dots, trees, room, settings, host);
-        inline = new InlineReader(tables, layers, partitioner, groups, applier, host.log());
-        reader = new BackgroundReader(tables, layers, writer, host, partitioner, dots);
+                        queue,
+                        buffers,
+                        applier,
+                        groupCommit,
+                        flusher,
+                        dotSequence,
+                        trees,
+                        diskSpace,
+                        settings,
+                        runtime);
+        pointReader =
+                new PointReader(
+                        tables, buffers, partitioner, groupCommit, applier, runtime.logger());
+        backgroundReader =
+                new BackgroundReader(tables, buffers, writer, runtime, partitioner, dotSequence);
     }
 
     /**
@@ -126,14 +155,14 @@ public final class Engine implements StorageEngine {
      * @param settings whose bound for hints is this shard's part
      */
     public static Engine open(
-            Disk disk, EngineRuntime host, Partitioner partitioner, StorageSettings settings)
+            Disk disk, EngineRuntime runtime, Partitioner partitioner, StorageSettings settings)
             throws IOException {
-        Tables tables = new Tables(disk.tables(), host.log());
+        Tables tables = new Tables(disk.tables(), runtime.logger());
         CommitLog log = CommitLog.open(disk.log());
-        log.keepSpare(FlushTrigger.LOG_FACTOR * settings.overlayBytes());
-        log.keepDraft(settings.overlayBytes() / DRAFTS_IN_OVERLAY);
+        log.setMaxSpareBytes(FlushTrigger.LOG_TO_MEMTABLE_RATIO * settings.memtableBytes());
+        log.setMaxBufferBytes(settings.memtableBytes() / MEMTABLE_TO_LOG_BUFFER_RATIO);
         try {
-            return new Engine(disk, tables, log, partitioner, settings, host);
+            return new Engine(disk, tables, log, partitioner, settings, runtime);
         } catch (IOException | RuntimeException e) {
             log.close();
             throw e;
@@ -144,8 +173,8 @@ public final class Engine implements StorageEngine {
      * From now on the log omits the values that a key already had. Released versions cannot replay
      * such a log. From any thread.
      */
-    public void logDeltas() {
-        groups.logDeltas();
+    public void enableDeltaLogging() {
+        groupCommit.enableDeltaLogging();
     }
 
     /** For the host. */
@@ -155,40 +184,43 @@ public final class Engine implements StorageEngine {
 
     @Override
     public long incarnation() {
-        return dots.incarnation();
+        return dotSequence.incarnation();
     }
 
     @Override
-    public long position() {
-        return dots.state().commits();
+    public long lastCommitNumber() {
+        return dotSequence.state().commitNumber();
     }
 
     @Override
-    public long recoveredPosition() {
-        return recoveredPosition;
+    public long recoveredCommitNumber() {
+        return recoveredCommitNumber;
     }
 
     @Override
     public void keepIncarnation() {
-        dots.keep();
+        dotSequence.keepIncarnation();
     }
 
     @Override
     public void read(Key key, Consumer<RecordLookup> listener) {
-        read(key, () -> inline.read(key), listener);
+        read(key, () -> pointReader.read(key), listener);
     }
 
     @Override
     public void readWithHints(Key key, Consumer<RecordLookup> listener) {
-        read(key, () -> inline.readWithHints(key), listener);
+        read(key, () -> pointReader.readWithHints(key), listener);
     }
 
     private void read(
             Key key, Supplier<@Nullable RecordLookup> read, Consumer<RecordLookup> listener) {
-        if (!writer.isStopped()) {
-            host.read(
-                    new EngineRuntime.Lookup<>(
-                            ShardTable.RECORDS, key, read, held -> held.siblings().sizeBytes()),
+        if (!writer.hasFailed()) {
+            runtime.read(
+                    new EngineRuntime.PointRead<>(
+                            ShardTable.RECORDS,
+                            key,
+                            read,
+                            current -> current.siblings().sizeBytes()),
                     listener);
         }
     }
@@ -200,16 +232,16 @@ public final class Engine implements StorageEngine {
             throw new IllegalArgumentException("two steps of a commit change the same: " + steps);
         }
         for (CommitStep step : steps) {
-            if (step.slot() instanceof Slot.Own(Key key)) {
-                host.expect(key);
+            if (step.slot() instanceof Slot.LocalReplica(Key key)) {
+                runtime.prefetch(key);
             }
         }
-        offer(Pending.of(steps));
+        offer(QueuedCommit.of(steps));
     }
 
     @Override
-    public void dropUnwanted(Key key) {
-        Work dropped = queue.removeUnwanted(key);
+    public void dropAbandonedUpdate(Key key) {
+        Work dropped = queue.removeAbandonedCommit(key);
         if (dropped != null) {
             reject(dropped, Cause.EXPIRED);
         }
@@ -217,34 +249,34 @@ public final class Engine implements StorageEngine {
 
     private void offer(Work work) {
         switch (queue.offer(work)) {
-            case TAKEN -> {}
+            case ACCEPTED -> {}
             case OVERLOADED -> reject(work, Cause.OVERLOADED);
             case CLOSED -> reject(work, Cause.CLOSED);
         }
     }
 
     private void reject(Work work, Cause cause) {
-        List<AppliedUpdate> rejected = work.ended(new UpdateOutcome.Rejected(cause)).toList();
-        host.post(() -> AppliedUpdate.tellEnded(rejected));
+        List<AppliedUpdate> rejected = work.finishWith(new UpdateOutcome.Rejected(cause)).toList();
+        runtime.post(() -> AppliedUpdate.notifyFinishedEarly(rejected));
     }
 
     @Override
     public <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener) {
-        reader.scan(scan, this::discard, listener);
+        backgroundReader.scan(scan, this::discardCorruptHint, listener);
     }
 
-    private void discard(Slot.Hint slot, long order) {
+    private void discardCorruptHint(Slot.Hint slot, long order) {
         update(slot, new DiscardCorruptHint(order), _ -> {});
     }
 
     @Override
-    public boolean hasExpiries() {
-        return groups.ledger().hasExpiries();
+    public boolean mayHaveExpiringValues() {
+        return groupCommit.sideTableSummary().hasExpiries();
     }
 
     @Override
-    public void index(IndexStep step, CellListener<Boolean> listener) {
-        offer(new UpdateQueue.PendingIndexStep(step, listener));
+    public void buildChangeIndex(ChangeIndexStep step, RegisterUpdateListener<Boolean> listener) {
+        offer(new UpdateQueue.QueuedIndexStep(step, listener));
     }
 
     @Override
@@ -253,95 +285,98 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
-    public void listen(@Nullable ChangeListener listener) {
-        groups.listen(listener);
+    public void setChangeListener(@Nullable ChangeListener listener) {
+        groupCommit.setChangeListener(listener);
     }
 
     @Override
-    public List<HintCount> hintCounts() {
-        return List.copyOf(groups.ledger().hints().values());
+    public List<HintBacklog> hintBacklogs() {
+        return List.copyOf(groupCommit.sideTableSummary().hints().values());
     }
 
     @Override
-    public SortedMap<PendingRepair, Long> owed() {
-        return groups.ledger().owed();
+    public SortedMap<PendingRepair, Long> pendingRepairs() {
+        return groupCommit.sideTableSummary().pendingRepairs();
     }
 
     @Override
-    public void change(PendingRepairChange change, Runnable durable) {
-        Offer _ = queue.offer(new QueuedRepairChange(change, durable));
+    public void updatePendingRepairs(PendingRepairChange change, Runnable onDurable) {
+        OfferResult _ = queue.offer(new QueuedRepairChange(change, onDurable));
     }
 
     @Override
-    public <A> void change(PartitionId partition, CellUpdate<A> update, CellListener<A> listener) {
-        offer(new PendingCells<>(partition, update, listener));
+    public <A> void updateRegisters(
+            PartitionId partition,
+            RegisterRowUpdate<A> update,
+            RegisterUpdateListener<A> listener) {
+        offer(new QueuedRegisterUpdate<>(partition, update, listener));
     }
 
     @Override
-    public void readCells(Key key, CellReader listener) {
-        if (!writer.isStopped()) {
-            host.read(
-                    new EngineRuntime.Lookup<>(
-                            ShardTable.CELLS,
+    public void readRegister(Key key, RegisterReadListener listener) {
+        if (!writer.hasFailed()) {
+            runtime.read(
+                    new EngineRuntime.PointRead<>(
+                            ShardTable.REGISTERS,
                             key,
-                            () -> inline.readCells(key),
-                            cells -> cells.ofKey().sizeBytes()),
-                    cells -> listener.read(cells.ofPartition(), cells.ofKey()));
+                            () -> pointReader.readRegister(key),
+                            rows -> rows.keyRow().sizeBytes()),
+                    rows -> listener.onRead(rows.partitionRow(), rows.keyRow()));
         }
     }
 
     @Override
-    public boolean startedEmpty() {
-        return dots.state().startedEmpty();
+    public boolean mayHaveLostData() {
+        return dotSequence.state().mayHaveLostData();
     }
 
     @Override
-    public void tree(TreeQuery query, Consumer<@Nullable TreeView> listener) {
-        TreeUpdater.check(partitioner, query);
-        ask(new TreeTask.OfTree(query, listener), listener);
+    public void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener) {
+        TreeUpdater.validate(partitioner, query);
+        submitTreeTask(new TreeTask.QueryTask(query, listener), listener);
     }
 
     @Override
-    public void rehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener) {
-        TreeUpdater.check(partitioner, rehash);
-        ask(new TreeTask.OfRehash(rehash, listener), listener);
+    public void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
+        TreeUpdater.validate(partitioner, rehash);
+        submitTreeTask(new TreeTask.RehashTask(rehash, listener), listener);
     }
 
-    private void ask(TreeTask request, Consumer<?> listener) {
-        if (queue.ask(request) != Offer.TAKEN) {
-            host.post(() -> listener.accept(null));
+    private void submitTreeTask(TreeTask request, Consumer<?> listener) {
+        if (queue.offerTreeTask(request) != OfferResult.ACCEPTED) {
+            runtime.post(() -> listener.accept(null));
         }
     }
 
     @Override
     public StorageStatistics statistics() {
-        TableUsage fill;
+        TableUsage usage;
         try {
-            fill = tables.fill(Reader.BACKGROUND);
+            usage = tables.usage(Reader.BACKGROUND);
         } catch (ClosedStoreException _) {
-            fill = new TableUsage(0, 0, 0);
+            usage = new TableUsage(0, 0, 0);
         }
         return new StorageStatistics(
-                layers.records(),
-                fill.usedBytes(),
-                Math.max(0, fill.endBytes() - fill.usedBytes()),
+                buffers.recordCount(),
+                usage.usedBytes(),
+                Math.max(0, usage.endBytes() - usage.usedBytes()),
                 tables.mapBytes(),
-                inline.reads(),
+                pointReader.reads(),
                 writer.updates(),
                 writer.commits(),
-                tables.damaged().sum(),
-                applier.diverged().sum(),
+                tables.corruptionCount().sum(),
+                applier.divergedCount().sum(),
                 queue.size(),
-                groups.ledger().hintCount(),
-                groups.ledger().hintBytes(),
-                room.isFull(),
+                groupCommit.sideTableSummary().hintCount(),
+                groupCommit.sideTableSummary().hintBytes(),
+                diskSpace.isFull(),
                 isStopped());
     }
 
     /** The buckets that have synced records, or listed cells. From any thread. */
-    public SortedSet<String> buckets(boolean ofCells) throws IOException {
+    public SortedSet<String> buckets(boolean forRegisters) throws IOException {
         try {
-            return new BucketNames(tables, layers).all(ofCells);
+            return new BucketNames(tables, buffers).list(forRegisters);
         } catch (MalformedException | ClosedStoreException e) {
             throw new IOException("the buckets cannot be read: " + e.getMessage(), e);
         }
@@ -349,7 +384,7 @@ public final class Engine implements StorageEngine {
 
     /** Has the tables take over all that is synced by now. From any thread. */
     public Flush flush() {
-        drain.countFlushes(1);
+        flusher.addSnapshotRequests(1);
         return new Flush();
     }
 
@@ -358,42 +393,43 @@ public final class Engine implements StorageEngine {
      * tables is a point-in-time snapshot of the shard.
      */
     public final class Flush implements AutoCloseable {
-        private final long synced = dots.state().commits();
+        private final long targetCommit = dotSequence.state().commitNumber();
 
         private Flush() {
-            if (drain.commits() < synced) {
-                writer.wantDrain();
+            if (flusher.flushedCommit() < targetCommit) {
+                writer.requestFlush();
             }
         }
 
         public boolean isDone() {
-            return drain.commits() >= synced && !drain.isPartial();
+            return flusher.flushedCommit() >= targetCommit && !flusher.isPartiallyFlushed();
         }
 
         @Override
         public void close() {
-            drain.countFlushes(-1);
+            flusher.addSnapshotRequests(-1);
         }
     }
 
     /** Whether the shard has stopped for a fault of its disk. */
     public boolean isStopped() {
-        return writer.isStopped();
+        return writer.hasFailed();
     }
 
     @Override
-    public void close(Runnable closed) {
+    public void close(Runnable onClosed) {
         queue.close();
-        host.wakeWriter();
-        host.close(this::release, closed);
+        runtime.wakeWriter();
+        runtime.close(this::closeFiles, onClosed);
     }
 
-    private void release() {
+    private void closeFiles() {
         disk.tables().close();
         try {
             log.close();
         } catch (IOException e) {
-            host.log().log(System.Logger.Level.WARNING, "the commit log could not be closed", e);
+            runtime.logger()
+                    .log(System.Logger.Level.WARNING, "the commit log could not be closed", e);
         }
     }
 
@@ -401,19 +437,19 @@ public final class Engine implements StorageEngine {
         return queue;
     }
 
-    public WriteBuffers layers() {
-        return layers;
+    public WriteBuffers buffers() {
+        return buffers;
     }
 
-    Flusher drain() {
-        return drain;
+    Flusher flusher() {
+        return flusher;
     }
 
     Tables tables() {
         return tables;
     }
 
-    DotSequence dots() {
-        return dots;
+    DotSequence dotSequence() {
+        return dotSequence;
     }
 }

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The runtime of a storage engine: its threads and clocks, real or simulated.
  *
- * <p>The host drives the {@link Writer} in a loop: {@link Writer#begin}, {@link Writer#sync} if
- * there is something to sync, and {@link Writer#proceed}. It calls {@link Writer#finish} once the
- * writer has finished.
+ * <p>The host drives the {@link Writer} in a loop: {@link Writer#applyQueued}, {@link Writer#sync}
+ * if there is something to sync, and {@link Writer#runMaintenance}. It calls {@link Writer#finish}
+ * once the writer has finished.
  */
 public interface EngineRuntime extends Mailbox {
 
@@ -29,7 +29,7 @@ public interface EngineRuntime extends Mailbox {
     RandomGenerator random();
 
     /** Takes what the shard has to say to its operator. */
-    System.Logger log();
+    System.Logger logger();
 
     /** There is work for the writer. From any thread. */
     void wakeWriter();
@@ -43,14 +43,14 @@ public interface EngineRuntime extends Mailbox {
     }
 
     /** The writer is about to read this record, which may have to come from the disk. */
-    default void expect(Key key) {}
+    default void prefetch(Key key) {}
 
     /** Begins a commit beside the writer, which is woken at its end. One at a time. */
-    Commit commit(Work work);
+    Commit startCommit(DiskTask work);
 
     /** A task that may fail with a disk error. */
     @FunctionalInterface
-    interface Work {
+    interface DiskTask {
         void run() throws IOException;
     }
 
@@ -71,14 +71,14 @@ public interface EngineRuntime extends Mailbox {
      * Runs a task that reads much, beside the mailbox; false if too many wait already. An urgent
      * task waits for at most one task that is not.
      */
-    boolean readMuch(boolean isUrgent, Runnable task);
+    boolean submitBackgroundRead(boolean isUrgent, Runnable task);
 
     /**
      * Makes a read on the mailbox, at once or when its pages are in memory.
      *
      * @param listener not called if it cannot be answered
      */
-    <T> void read(Lookup<T> lookup, Consumer<T> listener);
+    <T> void read(PointRead<T> lookup, Consumer<T> listener);
 
     /**
      * A point read of one key.
@@ -87,14 +87,14 @@ public interface EngineRuntime extends Mailbox {
      * @param read performs the read, and returns null if it cannot be served
      * @param sizeBytes returns the size of the values in a result
      */
-    record Lookup<T>(
+    record PointRead<T>(
             ShardTable table, Key key, Supplier<@Nullable T> read, ToLongFunction<T> sizeBytes) {}
 
     /**
      * Ends all that runs, once the writer has finished.
      *
-     * @param release then lets go what the engine stands on
-     * @param closed to be posted at last
+     * @param releaseResources then lets go what the engine stands on
+     * @param onClosed to be posted at last
      */
-    void close(Runnable release, Runnable closed);
+    void close(Runnable releaseResources, Runnable onClosed);
 }

@@ -17,7 +17,7 @@ final class FlushTrigger {
      * How many times as long as what gathers in memory the log may be before LMDB takes over what
      * is in it: hot keys fill it alone.
      */
-    static final int LOG_FACTOR = 4;
+    static final int LOG_TO_MEMTABLE_RATIO = 4;
 
     /**
      * The most rows of a batch, whatever the memory. Each may take a page, and a stop, a backup and
@@ -38,84 +38,87 @@ final class FlushTrigger {
     /** A shard is idle once no batch has needed much of the log for longer than a batch gathers. */
     static final long IDLE_NANOS = 90_000_000_000L;
 
-    private static final double MIN_PART = .8;
+    private static final double MIN_FLUSH_THRESHOLD = .8;
 
-    private final WriteBuffers layers;
-    private final long memoryBytes;
-    private final long ageNanos;
+    private final WriteBuffers buffers;
+    private final long maxMemtableBytes;
+    private final long maxAgeNanos;
     private final RandomGenerator random;
-    private double part;
+    private double threshold;
     private long loggedBytes;
-    private long activeSince;
-    private long busyNanos;
+    private long firstWriteNanos;
+    private long lastBusyNanos;
 
     /**
-     * @param memoryBytes how much may gather in memory
+     * @param maxMemtableBytes how much may gather in memory
      */
-    FlushTrigger(WriteBuffers layers, long memoryBytes, RandomGenerator random, long now) {
-        this.busyNanos = now;
-        this.layers = layers;
-        this.memoryBytes = memoryBytes;
-        this.ageNanos = AGE_STEP_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MAX_AGE_STEPS);
+    FlushTrigger(WriteBuffers buffers, long maxMemtableBytes, RandomGenerator random, long now) {
+        this.lastBusyNanos = now;
+        this.buffers = buffers;
+        this.maxMemtableBytes = maxMemtableBytes;
+        this.maxAgeNanos =
+                AGE_STEP_NANOS * Math.clamp(maxMemtableBytes / AGE_STEP_BYTES, 1, MAX_AGE_STEPS);
         this.random = random;
-        this.part = drawn();
+        this.threshold = randomThreshold();
     }
 
-    private double drawn() {
-        return random.nextDouble(MIN_PART, 1);
+    private double randomThreshold() {
+        return random.nextDouble(MIN_FLUSH_THRESHOLD, 1);
     }
 
     /** A group is about to go into the log. */
-    void grows(long now) {
-        if (!layers.isActive()) {
-            activeSince = now;
+    void beforeAppend(long now) {
+        if (!buffers.hasActiveEntries()) {
+            firstWriteNanos = now;
         }
         if (loggedBytes > CommitLog.IDLE_SPARE_BYTES / 2) {
-            busyNanos = now;
+            lastBusyNanos = now;
         }
     }
 
     /** How long it takes until the shard counts as idle. */
-    long idleInNanos(long now) {
-        return Math.max(0, busyNanos + IDLE_NANOS - now);
+    long nanosUntilIdle(long now) {
+        return Math.max(0, lastBusyNanos + IDLE_NANOS - now);
     }
 
     /** So much of the log was written. */
-    void grew(long bytes) {
+    void afterAppend(long bytes) {
         loggedBytes += bytes;
     }
 
     /** LMDB takes over what there is. */
-    void isTaken() {
+    void onFlushStarted() {
         loggedBytes = 0;
-        part = drawn();
+        threshold = randomThreshold();
     }
 
     /** Whether it is time for LMDB to take over what there is. */
     boolean isDue(long now) {
-        return fill() >= part || now - activeSince >= part * ageNanos;
+        return fillRatio() >= threshold || now - firstWriteNanos >= threshold * maxAgeNanos;
     }
 
     /** How long it takes until then, if nothing comes. */
-    long dueNanos(long now) {
-        return isDue(now) ? 0 : activeSince + (long) (part * ageNanos) + 1 - now;
+    long nanosUntilDue(long now) {
+        return isDue(now) ? 0 : firstWriteNanos + (long) (threshold * maxAgeNanos) + 1 - now;
     }
 
     /** Whether no more may gather before LMDB has taken over what it has begun with. */
     boolean isFull() {
-        return fill() >= 1;
+        return fillRatio() >= 1;
     }
 
     /** The share of the nearest bound that is reached: of memory, of rows or of the log. */
-    double fill() {
+    double fillRatio() {
         return Math.max(
-                (double) layers.activeRows() / MAX_ROWS,
-                Math.max((double) layers.activeBytes(), (double) loggedBytes / LOG_FACTOR)
-                        / memoryBytes);
+                (double) buffers.activeRows() / MAX_ROWS,
+                Math.max(
+                                (double) buffers.activeBytes(),
+                                (double) loggedBytes / LOG_TO_MEMTABLE_RATIO)
+                        / maxMemtableBytes);
     }
 
     /** How long a record may stay in the log before LMDB begins to take it over. */
-    long ageNanos() {
-        return ageNanos;
+    long maxAgeNanos() {
+        return maxAgeNanos;
     }
 }

@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class Flusher {
 
     /** How long a full disk is left alone before it is asked again. */
-    private static final long PAUSE_NANOS = 1_000_000_000L;
+    private static final long DISK_FULL_RETRY_NANOS = 1_000_000_000L;
 
     /**
      * The rows of a transaction; each takes about a page, so that a disk has them in milliseconds.
      */
-    static final int PIECE_ROWS = 128;
+    static final int PACED_CHUNK_ROWS = 128;
 
     public static final int PAGE_BYTES = 4 << 10;
 
@@ -36,55 +36,55 @@ public final class Flusher {
      * How many times as fast as the next batch fills or ages the pieces go, so that the writer
      * never has to wait.
      */
-    private static final double LEAD = 2;
+    private static final double FLUSH_TO_FILL_RATE_RATIO = 2;
 
     private final Tables tables;
     private final CommitLog log;
-    private final WriteBuffers layers;
+    private final WriteBuffers buffers;
     private final ShardTrees trees;
-    private final FlushTrigger backlog;
-    private final DiskSpaceGuard room;
-    private final EngineRuntime host;
-    private final int pieceRows;
-    private @Nullable Generation generation;
-    private EngineRuntime.@Nullable Commit running;
-    private volatile long commits;
-    private final AtomicInteger flushes = new AtomicInteger();
-    private volatile boolean isPartial;
-    private final AtomicBoolean isWanted = new AtomicBoolean();
-    private boolean canTrim;
-    private boolean stuck;
-    private long stuckSince;
+    private final FlushTrigger trigger;
+    private final DiskSpaceGuard diskSpace;
+    private final EngineRuntime runtime;
+    private final int chunkRows;
+    private @Nullable MemtableFlush currentFlush;
+    private EngineRuntime.@Nullable Commit runningCommit;
+    private volatile long flushedCommit;
+    private final AtomicInteger snapshotRequests = new AtomicInteger();
+    private volatile boolean isPartiallyFlushed;
+    private final AtomicBoolean isFlushRequested = new AtomicBoolean();
+    private boolean canTrimLog;
+    private boolean isDiskFull;
+    private long diskFullAtNanos;
 
     Flusher(
             Tables tables,
             CommitLog log,
-            WriteBuffers layers,
+            WriteBuffers buffers,
             ShardTrees trees,
-            DiskSpaceGuard room,
-            EngineRuntime host,
-            long commits,
-            long overlayBytes) {
+            DiskSpaceGuard diskSpace,
+            EngineRuntime runtime,
+            long flushedCommit,
+            long memtableBytes) {
         // A piece writes no more pages than the overlay holds bytes for, so small shards drain in
         // pieces, too.
-        this.pieceRows = Math.clamp(overlayBytes / PAGE_BYTES, 1, PIECE_ROWS);
-        this.commits = commits;
+        this.chunkRows = Math.clamp(memtableBytes / PAGE_BYTES, 1, PACED_CHUNK_ROWS);
+        this.flushedCommit = flushedCommit;
         this.tables = tables;
         this.log = log;
-        this.layers = layers;
-        this.backlog = new FlushTrigger(layers, overlayBytes, host.random(), host.nanos());
-        this.canTrim = log.canTrim();
+        this.buffers = buffers;
+        this.trigger = new FlushTrigger(buffers, memtableBytes, runtime.random(), runtime.nanos());
+        this.canTrimLog = log.canTrimSpareSegments();
         this.trees = trees;
-        this.room = room;
-        this.host = host;
+        this.diskSpace = diskSpace;
+        this.runtime = runtime;
     }
 
     /** The frozen rows, and the shard's state as of their last commit group. */
-    private final class Generation {
+    private final class MemtableFlush {
         private final Memtable frozen;
         private final ShardState state;
-        private final boolean isHurried;
-        private final long begunNanos = host.nanos();
+        private final boolean isUrgent;
+        private final long startNanos = runtime.nanos();
 
         /**
          * Goes with the first piece, and is given up if that fails, which may be for lack of room.
@@ -92,51 +92,55 @@ public final class Flusher {
         private @Nullable TreeCheckpoint checkpoint;
 
         private Memtable.@Nullable Batch batch;
-        private int stored;
+        private int storedRows;
         private boolean hasFailed;
 
-        Generation(Memtable frozen, ShardState state, boolean isHurried) {
+        MemtableFlush(Memtable frozen, ShardState state, boolean isUrgent) {
             this.frozen = frozen;
-            this.isHurried = isHurried;
+            this.isUrgent = isUrgent;
             this.state = state;
             this.checkpoint = trees.checkpoint(state);
         }
 
         /** How long the next piece has time. Only between two pieces. */
-        long restNanos() {
-            double share = batch == null ? 0 : (double) stored / batch.size();
-            if (isHurried || isWanted.get() || LEAD * backlog.fill() >= share) {
+        long pacingDelayNanos() {
+            double progress = batch == null ? 0 : (double) storedRows / batch.size();
+            if (isUrgent
+                    || isFlushRequested.get()
+                    || FLUSH_TO_FILL_RATE_RATIO * trigger.fillRatio() >= progress) {
                 return 0;
             }
-            return begunNanos + (long) (share / LEAD * backlog.ageNanos()) - host.nanos();
+            return startNanos
+                    + (long) (progress / FLUSH_TO_FILL_RATE_RATIO * trigger.maxAgeNanos())
+                    - runtime.nanos();
         }
 
         /** Stores the next piece, and at least up to this share of all rows. Beside the writer. */
-        void store(double share) throws IOException {
+        void storeNextChunk(double minProgress) throws IOException {
             Memtable.Batch rows = batch == null ? frozen.batch() : batch;
             batch = rows;
             // Set before flushes are looked at: a flush either sees this, or is seen.
-            isPartial = true;
-            int end = flushes.get() > 0 ? rows.size() : pieceEnd(rows, share);
+            isPartiallyFlushed = true;
+            int end = snapshotRequests.get() > 0 ? rows.size() : chunkEnd(rows, minProgress);
             boolean isLast = end == rows.size();
-            int from = stored;
+            int from = storedRows;
             TreeCheckpoint unsaved = checkpoint;
             checkpoint = null;
-            Consumer<Transaction> piece =
+            Consumer<Transaction> chunk =
                     transaction -> {
                         if (unsaved != null) {
                             unsaved.save(transaction);
                         }
                         rows.store(from, end, transaction);
                     };
-            isPartial = stored > 0 || !isLast;
+            isPartiallyFlushed = storedRows > 0 || !isLast;
             if (isLast) {
-                tables.commit(piece, state);
+                tables.commit(chunk, state);
             } else {
-                tables.commitPiece(piece, state.commits());
+                tables.commitChunk(chunk, state.commitNumber());
             }
-            stored = end;
-            isPartial = !isLast;
+            storedRows = end;
+            isPartiallyFlushed = !isLast;
         }
 
         /**
@@ -144,51 +148,53 @@ public final class Flusher {
          * before it have freed, where one large transaction needs new ones for all its rows. Not
          * during a backup, since LMDB then uses no page twice.
          */
-        private int pieceEnd(Memtable.Batch rows, double share) {
+        private int chunkEnd(Memtable.Batch rows, double minProgress) {
             if (hasFailed) {
-                return rows.endWithin(stored, (long) pieceRows * PAGE_BYTES);
+                return rows.chunkEnd(storedRows, (long) chunkRows * PAGE_BYTES);
             }
-            return Math.min(rows.size(), Math.max(stored + pieceRows, (int) (share * rows.size())));
+            return Math.min(
+                    rows.size(),
+                    Math.max(storedRows + chunkRows, (int) (minProgress * rows.size())));
         }
     }
 
     /** Whether something is frozen and on its way. */
-    private boolean isBusy() {
-        return generation != null;
+    private boolean isFlushing() {
+        return currentFlush != null;
     }
 
     /** What has gathered for the next batch. */
-    FlushTrigger backlog() {
-        return backlog;
+    FlushTrigger trigger() {
+        return trigger;
     }
 
     /** Has the tables take over what is in the log without a rest. From any thread. */
-    void hurry() {
-        isWanted.set(true);
+    void requestFlush() {
+        isFlushRequested.set(true);
     }
 
-    /** How long it takes until {@link #proceed} has something to do, if nothing is written. */
+    /** How long it takes until {@link #advance} has something to do, if nothing is written. */
     long waitNanos() {
-        return canTrim
-                ? Math.min(backlog.idleInNanos(host.nanos()), flushInNanos())
-                : flushInNanos();
+        return canTrimLog
+                ? Math.min(trigger.nanosUntilIdle(runtime.nanos()), nanosUntilNextStep())
+                : nanosUntilNextStep();
     }
 
-    private long flushInNanos() {
-        if (running != null) {
-            return running.isDone() ? 0 : Long.MAX_VALUE;
+    private long nanosUntilNextStep() {
+        if (runningCommit != null) {
+            return runningCommit.isDone() ? 0 : Long.MAX_VALUE;
         }
-        if (generation != null) {
-            return Math.max(0, stuck ? pauseNanos() : generation.restNanos());
+        if (currentFlush != null) {
+            return Math.max(0, isDiskFull ? nanosUntilRetry() : currentFlush.pacingDelayNanos());
         }
-        if (!layers.isActive()) {
+        if (!buffers.hasActiveEntries()) {
             return Long.MAX_VALUE;
         }
-        return isWanted.get() ? 0 : backlog.dueNanos(host.nanos());
+        return isFlushRequested.get() ? 0 : trigger.nanosUntilDue(runtime.nanos());
     }
 
-    private long pauseNanos() {
-        return stuckSince + PAUSE_NANOS - host.nanos();
+    private long nanosUntilRetry() {
+        return diskFullAtNanos + DISK_FULL_RETRY_NANOS - runtime.nanos();
     }
 
     /**
@@ -197,39 +203,40 @@ public final class Flusher {
      *
      * @param state as of the last group
      */
-    void proceed(ShardState state) throws IOException {
-        if (running != null && running.isDone()) {
-            boolean _ = awaitPiece();
+    void advance(ShardState state) throws IOException {
+        if (runningCommit != null && runningCommit.isDone()) {
+            boolean _ = awaitChunk();
         }
-        if (isBusy() && !stuck && backlog.isFull()) {
-            boolean _ = await();
+        if (isFlushing() && !isDiskFull && trigger.isFull()) {
+            boolean _ = awaitFlush();
         }
-        if (canTrim && backlog.idleInNanos(host.nanos()) == 0) {
-            canTrim = false;
-            log.trim();
+        if (canTrimLog && trigger.nanosUntilIdle(runtime.nanos()) == 0) {
+            canTrimLog = false;
+            log.trimSpareSegments();
         }
-        if (running != null || flushInNanos() > 0) {
+        if (runningCommit != null || nanosUntilNextStep() > 0) {
             return;
         }
-        if (isBusy()) {
-            submit(false);
+        if (isFlushing()) {
+            submitChunk(false);
         } else {
-            begin(state);
+            startFlush(state);
         }
     }
 
     /** Freezes what is active, and begins to bring it into the tables. Only while not busy. */
-    private void begin(ShardState state) {
-        generation = new Generation(layers.freeze(), state, isWanted.getAndSet(false));
-        backlog.isTaken();
-        submit(false);
+    private void startFlush(ShardState state) {
+        currentFlush =
+                new MemtableFlush(buffers.freeze(), state, isFlushRequested.getAndSet(false));
+        trigger.onFlushStarted();
+        submitChunk(false);
     }
 
-    private void submit(boolean isAwaited) {
-        Generation present = generation;
-        if (present != null) {
-            double share = isAwaited ? 1 : LEAD * backlog.fill();
-            running = host.commit(() -> present.store(share));
+    private void submitChunk(boolean isAwaited) {
+        MemtableFlush flush = currentFlush;
+        if (flush != null) {
+            double minProgress = isAwaited ? 1 : FLUSH_TO_FILL_RATE_RATIO * trigger.fillRatio();
+            runningCommit = runtime.startCommit(() -> flush.storeNextChunk(minProgress));
         }
     }
 
@@ -238,66 +245,68 @@ public final class Flusher {
      *
      * @return false if there is no room for it
      */
-    private boolean await() throws IOException {
-        while (isBusy()) {
-            if (running == null) {
-                if (stuck && pauseNanos() > 0) {
+    private boolean awaitFlush() throws IOException {
+        while (isFlushing()) {
+            if (runningCommit == null) {
+                if (isDiskFull && nanosUntilRetry() > 0) {
                     return false;
                 }
-                submit(true);
+                submitChunk(true);
             }
-            if (!awaitPiece()) {
+            if (!awaitChunk()) {
                 return false;
             }
         }
         return true;
     }
 
-    private boolean awaitPiece() throws IOException {
-        IOException fault = outcome();
-        if (fault != null) {
-            host.log().log(System.Logger.Level.ERROR, "a commit failed and will be retried", fault);
-            room.releaseReserve();
-            log.shrink();
-            submit(false);
-            fault = outcome();
+    private boolean awaitChunk() throws IOException {
+        IOException error = awaitCommit();
+        if (error != null) {
+            runtime.logger()
+                    .log(System.Logger.Level.ERROR, "a commit failed and will be retried", error);
+            diskSpace.releaseReserve();
+            log.freeDiskSpace();
+            submitChunk(false);
+            error = awaitCommit();
         }
-        if (fault != null) {
-            stuck = true;
-            stuckSince = host.nanos();
-            if (!room.explains(fault)) {
-                throw fault;
+        if (error != null) {
+            isDiskFull = true;
+            diskFullAtNanos = runtime.nanos();
+            if (!diskSpace.isDiskFullError(error)) {
+                throw error;
             }
-            host.log().log(System.Logger.Level.WARNING, "the disk or LMDB's map is full", fault);
+            runtime.logger()
+                    .log(System.Logger.Level.WARNING, "the disk or LMDB's map is full", error);
             return false;
         }
         return true;
     }
 
     /** How the commit has ended: with null if it is done, or there was none. */
-    private @Nullable IOException outcome() throws IOException {
-        EngineRuntime.Commit present = running;
-        Generation ending = generation;
-        if (present == null || ending == null) {
+    private @Nullable IOException awaitCommit() throws IOException {
+        EngineRuntime.Commit commit = runningCommit;
+        MemtableFlush flush = currentFlush;
+        if (commit == null || flush == null) {
             return null;
         }
-        running = null;
+        runningCommit = null;
         try {
-            present.await();
+            commit.await();
         } catch (IOException e) {
-            ending.hasFailed = true;
+            flush.hasFailed = true;
             return e;
         }
-        stuck = false;
-        if (!isPartial) {
-            generation = null;
-            layers.thaw();
-            commits = ending.state.commits();
-            if (!ending.hasFailed) {
-                trees.saved();
+        isDiskFull = false;
+        if (!isPartiallyFlushed) {
+            currentFlush = null;
+            buffers.discardFrozen();
+            flushedCommit = flush.state.commitNumber();
+            if (!flush.hasFailed) {
+                trees.onCheckpointSaved();
             }
-            log.release(commits);
-            canTrim = log.canTrim();
+            log.releaseUpTo(flushedCommit);
+            canTrimLog = log.canTrimSpareSegments();
         }
         return null;
     }
@@ -308,37 +317,37 @@ public final class Flusher {
      * @param state as of the last group
      * @return false if there is no room for it
      */
-    boolean all(ShardState state) throws IOException {
-        if (!await()) {
+    boolean flushAll(ShardState state) throws IOException {
+        if (!awaitFlush()) {
             return false;
         }
-        if (!layers.isActive()) {
+        if (!buffers.hasActiveEntries()) {
             return true;
         }
-        begin(state);
-        return await();
+        startFlush(state);
+        return awaitFlush();
     }
 
     /**
      * While more flushes have begun than ended, all that is frozen goes in one piece. From any
      * thread.
      */
-    void countFlushes(int more) {
-        flushes.addAndGet(more);
+    void addSnapshotRequests(int delta) {
+        snapshotRequests.addAndGet(delta);
     }
 
     /** The number of the last group that the tables hold. From any thread. */
-    long commits() {
-        return commits;
+    long flushedCommit() {
+        return flushedCommit;
     }
 
     /** Whether they may hold some rows of later groups. From any thread. */
-    boolean isPartial() {
-        return isPartial;
+    boolean isPartiallyFlushed() {
+        return isPartiallyFlushed;
     }
 
     /** Whether the last commit found no room. */
-    boolean isStuck() {
-        return stuck;
+    boolean isDiskFull() {
+        return isDiskFull;
     }
 }

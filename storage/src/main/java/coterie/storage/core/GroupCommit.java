@@ -22,68 +22,71 @@ final class GroupCommit {
 
     private final Tables tables;
     private final CommitLog log;
-    private final WriteBuffers layers;
-    private final Flusher drain;
-    private final DotSequence dots;
+    private final WriteBuffers buffers;
+    private final Flusher flusher;
+    private final DotSequence dotSequence;
     private final ShardTrees trees;
-    private final EngineRuntime host;
+    private final EngineRuntime runtime;
 
-    private volatile SideTableSummary ledger;
+    private volatile SideTableSummary sideTableSummary;
     private volatile @Nullable ChangeListener listener;
     private volatile boolean logsDeltas;
-    private @Nullable Draft draft;
+    private @Nullable PreparedEntry preparedEntry;
 
     GroupCommit(
             Tables tables,
             CommitLog log,
-            WriteBuffers layers,
-            Flusher drain,
-            DotSequence dots,
+            WriteBuffers buffers,
+            Flusher flusher,
+            DotSequence dotSequence,
             ShardTrees trees,
-            EngineRuntime host) {
+            EngineRuntime runtime) {
         this.tables = tables;
         this.log = log;
-        this.layers = layers;
-        this.drain = drain;
-        this.dots = dots;
+        this.buffers = buffers;
+        this.flusher = flusher;
+        this.dotSequence = dotSequence;
         this.trees = trees;
-        this.host = host;
-        try (ReadView view = tables.writing().renew()) {
-            ledger = SideTableSummary.load(view);
+        this.runtime = runtime;
+        try (ReadView view = tables.writerView().open()) {
+            sideTableSummary = SideTableSummary.load(view);
         }
     }
 
     /** An entry of the log that is ready to be written. */
-    private record Draft(ShardState state, ByteBuffer entry) {}
+    private record PreparedEntry(ShardState state, ByteBuffer entry) {}
 
     /** Drafts an entry of all that is applied and not yet synced, and finds a place for it. */
-    void draft() throws IOException {
-        Draft drafted = encode();
+    void prepareEntry() throws IOException {
+        PreparedEntry prepared = encode();
         try {
-            log.place();
+            log.reserveSpace();
         } catch (IOException e) {
             // The disk has no room for a longer log, so the tables take over what is in it.
-            if (!drain.all(dots.state())) {
+            if (!flusher.flushAll(dotSequence.state())) {
                 throw e;
             }
-            log.shrink();
-            drafted = encode(); // a delta must not refer to what has left the log
-            log.place();
+            log.freeDiskSpace();
+            prepared = encode(); // a delta must not refer to what has left the log
+            log.reserveSpace();
         }
-        draft = drafted;
+        preparedEntry = prepared;
     }
 
-    private Draft encode() {
-        WriteBatch group = layers.unsynced();
-        ShardState state = dots.next(false, group.changes());
-        return new Draft(
+    private PreparedEntry encode() {
+        WriteBatch group = buffers.unsyncedBatch();
+        ShardState state = dotSequence.nextState(false, group.sideTableChanges());
+        return new PreparedEntry(
                 state,
                 LogEntry.encode(
-                        log.draft(), group, state, key -> logsDeltas && layers.isActive(key)));
+                        log.beginEntry(),
+                        group,
+                        state,
+                        key -> logsDeltas && buffers.hasActiveRecord(key)));
     }
 
-    /** See {@link Engine#logDeltas}. */
-    void logDeltas() {
+    /** See {@link Engine#enableDeltaLogging}. */
+    void enableDeltaLogging() {
         logsDeltas = true;
     }
 
@@ -94,70 +97,72 @@ final class GroupCommit {
      * @return how many bytes of the log it took
      */
     long sync() throws IOException {
-        Draft writing = draft;
-        if (writing == null) {
+        PreparedEntry prepared = preparedEntry;
+        if (prepared == null) {
             throw new IllegalStateException("nothing is drafted");
         }
-        draft = null;
-        long bytes = log.append(writing.state().commits());
-        WriteBatch group = layers.unsynced();
-        RowChanges changes = group.changes();
-        dots.committed(writing.state());
-        layers.seal(writing.entry(), () -> sum(changes));
-        trees.committed(group);
+        preparedEntry = null;
+        long bytes = log.append(prepared.state().commitNumber());
+        WriteBatch group = buffers.unsyncedBatch();
+        RowChanges changes = group.sideTableChanges();
+        dotSequence.onCommitted(prepared.state());
+        buffers.onSynced(prepared.entry(), () -> updateSummary(changes));
+        trees.onGroupSynced(group);
         if (changes != null) {
-            changes.durable().forEach(host::post);
+            changes.durabilityCallbacks().forEach(runtime::post);
         }
-        ChangeListener present = listener;
-        if (present != null) {
-            announce(group, present);
+        ChangeListener currentListener = listener;
+        if (currentListener != null) {
+            notifyChanges(group, currentListener);
         }
         return bytes;
     }
 
     /** Whoever reads after setting the listener either finds a change or is told of it. */
-    void listen(@Nullable ChangeListener next) {
-        listener = next;
+    void setChangeListener(@Nullable ChangeListener newListener) {
+        listener = newListener;
     }
 
-    private void announce(WriteBatch group, ChangeListener to) {
-        List<Key> records = group.entries().stream().map(WriteBatch.Entry::key).toList();
-        List<Key> cells = new ArrayList<>();
-        for (byte[] row : group.rows(ShardTable.CELLS).keySet()) {
+    private void notifyChanges(WriteBatch group, ChangeListener changeListener) {
+        List<Key> recordKeys = group.entries().stream().map(WriteBatch.Entry::key).toList();
+        List<Key> registerKeys = new ArrayList<>();
+        for (byte[] row : group.rows(ShardTable.REGISTERS).keySet()) {
             try {
                 if (row.length > Short.BYTES) {
-                    cells.add(ReadView.keyOf(row));
+                    registerKeys.add(ReadView.keyOf(row));
                 }
-            } catch (MalformedException impossible) {
-                throw new IllegalStateException(impossible);
+            } catch (MalformedException e) {
+                throw new IllegalStateException(e);
             }
         }
-        host.post(() -> {
-            records.forEach(key -> to.changed(key, false));
-            cells.forEach(key -> to.changed(key, true));
+        runtime.post(() -> {
+            recordKeys.forEach(key -> changeListener.onChange(key, false));
+            registerKeys.forEach(key -> changeListener.onChange(key, true));
         });
     }
 
-    private void sum(@Nullable RowChanges changes) {
+    private void updateSummary(@Nullable RowChanges changes) {
         if (changes != null) {
-            try (ReadView beneath = tables.writing().renew()) {
-                ledger = ledger.after(changes, new LayeredRows(layers.synced(), beneath));
+            try (ReadView view = tables.writerView().open()) {
+                sideTableSummary =
+                        sideTableSummary.afterCommit(
+                                changes, new LayeredRows(buffers.syncedOverlays(), view));
             }
         }
     }
 
     /** The last commit of a clean shutdown. */
-    void end() throws IOException {
-        trees.end(dots.next(true, null));
+    void commitCleanShutdown() throws IOException {
+        trees.commitAtShutdown(dotSequence.nextState(true, null));
     }
 
-    /** See {@link CommitLog#shrink}. */
+    /** See {@link CommitLog#freeDiskSpace}. */
     boolean shrinkLog() throws IOException {
-        return log.shrink();
+        return log.freeDiskSpace();
     }
 
     /** The side tables summed up, as far as they are synced. From any thread. */
-    SideTableSummary ledger() {
-        return ledger;
+    SideTableSummary sideTableSummary() {
+        return sideTableSummary;
     }
 }

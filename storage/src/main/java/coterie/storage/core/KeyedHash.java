@@ -15,7 +15,7 @@ final class KeyedHash {
     private static final VarHandle LONGS =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    private final long start;
+    private final long seed;
     private final long factor;
 
     /**
@@ -23,24 +23,24 @@ final class KeyedHash {
      */
     KeyedHash(long secret) {
         SplittableRandom random = new SplittableRandom(secret);
-        this.start = random.nextLong();
+        this.seed = random.nextLong();
         this.factor = random.nextLong() | 1;
     }
 
     int of(byte[] key) {
-        long state = folded(start ^ key.length);
-        int at = 0;
-        for (; key.length - at >= Long.BYTES; at += Long.BYTES) {
-            state = folded(state ^ (long) LONGS.get(key, at));
+        long state = mix(seed ^ key.length);
+        int offset = 0;
+        for (; key.length - offset >= Long.BYTES; offset += Long.BYTES) {
+            state = mix(state ^ (long) LONGS.get(key, offset));
         }
-        long rest = 0;
-        for (; at < key.length; at++) {
-            rest = rest << Byte.SIZE | Byte.toUnsignedLong(key[at]);
+        long tailBytes = 0;
+        for (; offset < key.length; offset++) {
+            tailBytes = tailBytes << Byte.SIZE | Byte.toUnsignedLong(key[offset]);
         }
-        return (int) folded(folded(state ^ rest));
+        return (int) mix(mix(state ^ tailBytes));
     }
 
-    private long folded(long word) {
+    private long mix(long word) {
         return (word * factor) ^ Math.unsignedMultiplyHigh(word, factor);
     }
 }

@@ -10,30 +10,30 @@ import org.jspecify.annotations.Nullable;
 /** A merged view of the LMDB tables and the overlays above them. */
 final class LayeredRows implements Rows {
 
-    private final OverlayStack above;
-    private final ReadView beneath;
+    private final OverlayStack overlays;
+    private final ReadView view;
 
     /**
-     * @param above taken before the view was
+     * @param overlays taken before the view was
      */
-    LayeredRows(OverlayStack above, ReadView beneath) {
-        this.above = above;
-        this.beneath = beneath;
+    LayeredRows(OverlayStack overlays, ReadView view) {
+        this.overlays = overlays;
+        this.view = view;
     }
 
     @Override
     public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
-        Row row = above.row(table, key);
-        return row == null ? beneath.get(table, key) : row.buffer();
+        Row row = overlays.row(table, key);
+        return row == null ? view.get(table, key) : row.buffer();
     }
 
     @Override
     public void walk(ShardTable table, byte[] from, Visitor visitor) {
-        try (MergingCursor walk =
-                new MergingCursor(above, beneath, table, MergingCursor.ANY_PREFIX, from)) {
-            while (walk.next()) {
-                ByteBuffer value = walk.value();
-                if (value != null && !visitor.visit(ByteBuffer.wrap(walk.key()), value)) {
+        try (MergingCursor cursor =
+                new MergingCursor(overlays, view, table, MergingCursor.ANY_PREFIX, from)) {
+            while (cursor.next()) {
+                ByteBuffer value = cursor.value();
+                if (value != null && !visitor.visit(ByteBuffer.wrap(cursor.key()), value)) {
                     return;
                 }
             }
@@ -41,7 +41,7 @@ final class LayeredRows implements Rows {
     }
 
     @Override
-    public void damaged(ShardTable table, MalformedException cause) {
-        beneath.damaged(table, cause);
+    public void reportCorruption(ShardTable table, MalformedException cause) {
+        view.reportCorruption(table, cause);
     }
 }

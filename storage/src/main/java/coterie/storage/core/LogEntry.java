@@ -47,21 +47,21 @@ public final class LogEntry {
          *
          * @param value a part of the entry's bytes, or null where it is removed
          */
-        void row(ShardTable table, byte[] key, @Nullable ByteBuffer value);
+        void visitRow(ShardTable table, byte[] key, @Nullable ByteBuffer value);
     }
 
     /** Receives the encoded deltas of records. */
     @FunctionalInterface
     interface DeltaVisitor {
-        void delta(byte[] recordKey, ByteBuffer delta) throws MalformedException;
+        void visitDelta(byte[] recordKey, ByteBuffer delta) throws MalformedException;
     }
 
     /** Supplies the values that a record's delta omits. */
     @FunctionalInterface
-    public interface Completion {
+    public interface DeltaExpander {
 
         /** The whole siblings, or null to skip the row. */
-        @Nullable Siblings of(byte[] recordKey, SiblingsDelta delta);
+        @Nullable Siblings expand(byte[] recordKey, SiblingsDelta delta);
     }
 
     /**
@@ -69,63 +69,70 @@ public final class LogEntry {
      *
      * <p>The listing index comes first, so that a listing shows whatever a point read has found.
      *
-     * @param isLogged whether every replay of this entry also replays the key's previous record
+     * @param isPreviousRecordLogged whether every replay of this entry also replays the key's
+     *     previous record
      */
     static ByteBuffer encode(
-            Output out, WriteBatch group, ShardState state, Predicate<byte[]> isLogged) {
+            Output out,
+            WriteBatch group,
+            ShardState state,
+            Predicate<byte[]> isPreviousRecordLogged) {
         int start = out.size();
         out.u8(FORMAT);
-        byte[] bytes = state.encode();
-        out.u16(bytes.length);
-        out.bytes(bytes);
-        rows(out, group, ShardTable.LISTING);
+        byte[] stateBytes = state.encode();
+        out.u16(stateBytes.length);
+        out.bytes(stateBytes);
+        encodeRows(out, group, ShardTable.LISTING);
         for (WriteBatch.Entry entry : group.entries()) {
             StoredRecord record = entry.record();
             if (record == null) {
-                row(out, ShardTable.RECORDS, entry.recordKey(), null);
+                encodeRow(out, ShardTable.RECORDS, entry.recordKey(), null);
             } else {
                 SiblingsDelta delta = entry.delta();
-                record(
+                encodeRecord(
                         out,
                         entry.recordKey(),
                         record,
-                        delta != null && isLogged.test(entry.recordKey()) ? delta : null);
+                        delta != null && isPreviousRecordLogged.test(entry.recordKey())
+                                ? delta
+                                : null);
             }
         }
-        ShardTable.BESIDE.forEach(table -> rows(out, group, table));
+        ShardTable.SIDE_TABLES.forEach(table -> encodeRows(out, group, table));
         return ByteBuffer.wrap(out.array(), start, out.size() - start);
     }
 
-    private static void record(
+    private static void encodeRecord(
             Output out, byte[] key, StoredRecord record, @Nullable SiblingsDelta delta) {
-        key(out, delta == null ? ShardTable.RECORDS.number() : RECORD_DELTA, key);
-        int lengthAt = out.size();
+        encodeKey(out, delta == null ? ShardTable.RECORDS.number() : RECORD_DELTA, key);
+        int lengthOffset = out.size();
         out.u32(0);
         if (delta == null) {
             RecordCodec.encode(out, record);
         } else {
             VersionCodec.encodeOmitted(out, delta);
-            RecordCodec.encode(out, with(record, delta.outline()));
+            RecordCodec.encode(out, withSiblings(record, delta.partialSiblings()));
         }
-        out.setU32(lengthAt, out.size() - lengthAt - Integer.BYTES);
+        out.setU32(lengthOffset, out.size() - lengthOffset - Integer.BYTES);
     }
 
-    private static StoredRecord with(StoredRecord record, Siblings siblings) {
-        return new StoredRecord(siblings, record.copies(), record.actor(), record.verified());
+    private static StoredRecord withSiblings(StoredRecord record, Siblings siblings) {
+        return new StoredRecord(siblings, record.replicaCount(), record.actor(), record.verified());
     }
 
-    private static void rows(Output out, WriteBatch group, ShardTable table) {
-        group.rows(table).forEach((key, row) -> row(out, table, key, row.value()));
+    private static void encodeRows(Output out, WriteBatch group, ShardTable table) {
+        group.rows(table).forEach((key, row) -> encodeRow(out, table, key, row.value()));
     }
 
-    private static void key(Output out, int table, byte[] key) {
+    private static void encodeKey(Output out, int table, byte[] key) {
         out.u8(table);
         out.u16(key.length);
         out.bytes(key);
     }
 
-    private static void row(Output out, ShardTable table, byte[] key, byte @Nullable [] value) {
-        key(out, table.number(), key);
+    private static void encodeRow(
+            Output out, ShardTable table, byte[] key, byte @Nullable [] value) {
+        encodeKey(out, table.number(), key);
         out.u32(value == null ? REMOVED : value.length);
         if (value != null) {
             out.bytes(value);
@@ -138,18 +145,18 @@ public final class LogEntry {
      * @return the state after it
      * @throws MalformedException if nothing can have written it. Some rows may have been shown then
      */
-    public static ShardState decode(ByteBuffer entry, Completion completion, Visitor visitor)
+    public static ShardState decode(ByteBuffer entry, DeltaExpander expander, Visitor visitor)
             throws MalformedException {
-        return walk(
+        return decodeWithRawDeltas(
                 entry,
-                (key, delta) -> decodeDelta(key, new Input(delta), completion, visitor),
+                (key, delta) -> decodeDelta(key, new Input(delta), expander, visitor),
                 visitor);
     }
 
     /**
      * Like {@link #decode}, for a caller that has the whole records and so need not decode deltas.
      */
-    static ShardState walk(ByteBuffer entry, DeltaVisitor deltas, Visitor visitor)
+    static ShardState decodeWithRawDeltas(ByteBuffer entry, DeltaVisitor deltas, Visitor visitor)
             throws MalformedException {
         Input in = new Input(entry);
         int format = in.u8();
@@ -162,30 +169,34 @@ public final class LogEntry {
             byte[] key = in.bytes(in.u16());
             int length = in.u32();
             if (table == RECORD_DELTA) {
-                deltas.delta(key, in.slice(length));
+                deltas.visitDelta(key, in.slice(length));
             } else {
-                visitor.row(
-                        ShardTable.logged(table), key, length == REMOVED ? null : in.slice(length));
+                visitor.visitRow(
+                        ShardTable.fromLogNumber(table),
+                        key,
+                        length == REMOVED ? null : in.slice(length));
             }
         }
         return state;
     }
 
-    private static void decodeDelta(byte[] key, Input in, Completion completion, Visitor visitor)
+    private static void decodeDelta(byte[] key, Input in, DeltaExpander expander, Visitor visitor)
             throws MalformedException {
         BitSet omitted = VersionCodec.decodeOmitted(in);
-        StoredRecord outline = RecordCodec.decode(in.slice(in.remaining()));
-        if (omitted.length() > outline.siblings().values().size()) {
+        StoredRecord partialRecord = RecordCodec.decode(in.slice(in.remaining()));
+        if (omitted.length() > partialRecord.siblings().values().size()) {
             throw new MalformedException("a delta omits a sibling that it does not have");
         }
-        Siblings whole = completion.of(key, new SiblingsDelta(outline.siblings(), omitted));
-        if (whole != null) {
-            visitor.row(ShardTable.RECORDS, key, rowOf(with(outline, whole)));
+        Siblings fullSiblings =
+                expander.expand(key, new SiblingsDelta(partialRecord.siblings(), omitted));
+        if (fullSiblings != null) {
+            visitor.visitRow(
+                    ShardTable.RECORDS, key, toRow(withSiblings(partialRecord, fullSiblings)));
         }
     }
 
     /** A whole record as the tables store it. */
-    static ByteBuffer rowOf(StoredRecord record) {
+    static ByteBuffer toRow(StoredRecord record) {
         Siblings siblings = record.siblings();
         Output row =
                 new Output(

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Memtable implements Overlay {
 
     /** What a record adds to the pages that are written, beyond what it takes in memory. */
-    private static final long PAGE_SHARE_BYTES = 448;
+    private static final long DISK_OVERHEAD_BYTES = 448;
 
     private static final long MIN_DECODED_BYTES = 4 << 10;
 
@@ -40,16 +40,16 @@ final class Memtable implements Overlay {
     private static final long DECODED_OVERHEAD_BYTES = 1 << 10;
 
     /** The records whose row is empty. An entry is added before that row, and removed after it. */
-    private final Map<ByteBuffer, StoredRecord> decoded = new ConcurrentHashMap<>();
+    private final Map<ByteBuffer, StoredRecord> decodedRecords = new ConcurrentHashMap<>();
 
-    private final RowArena pack = new RowArena();
+    private final RowArena arena = new RowArena();
     private final PackedRows[] tables = new PackedRows[ShardTable.values().length];
     private volatile boolean isEmpty = true;
     private long overwrittenBytes;
     private long decodedBytes;
 
     Memtable(KeyedHash hash) {
-        Arrays.setAll(tables, _ -> new PackedRows(pack, hash));
+        Arrays.setAll(tables, _ -> new PackedRows(arena, hash));
     }
 
     private PackedRows rows(ShardTable table) {
@@ -57,27 +57,29 @@ final class Memtable implements Overlay {
     }
 
     /** Lays the rows of an entry of the log over those that it has. */
-    void cover(ByteBuffer entry, WriteBatch group) {
+    void applyLogEntry(ByteBuffer entry, WriteBatch group) {
         isEmpty = false;
         // The log holds less of a record than the memory if values were omitted.
-        long mostBytes = overwrittenBytes + entry.remaining();
+        long maxOverwrittenBytes = overwrittenBytes + entry.remaining();
         try {
-            ShardState _ = LogEntry.walk(entry, (key, _) -> putWhole(key, group), this::put);
-            overwrittenBytes = Math.min(overwrittenBytes, mostBytes);
-        } catch (MalformedException impossible) {
-            throw new IllegalStateException(impossible);
+            ShardState _ =
+                    LogEntry.decodeWithRawDeltas(
+                            entry, (key, _) -> putFullRecord(key, group), this::put);
+            overwrittenBytes = Math.min(overwrittenBytes, maxOverwrittenBytes);
+        } catch (MalformedException e) {
+            throw new IllegalStateException(e);
         }
     }
 
     /** Takes a record from the group, because the log has only its delta. */
-    private void putWhole(byte[] key, WriteBatch group) {
+    private void putFullRecord(byte[] key, WriteBatch group) {
         StoredRecord record =
                 ((RecordLookup.Found) Objects.requireNonNull(group.record(key))).record();
         if (record.siblings().heapBytes() < MIN_DECODED_BYTES) {
-            put(ShardTable.RECORDS, key, LogEntry.rowOf(record));
+            put(ShardTable.RECORDS, key, LogEntry.toRow(record));
             return;
         }
-        long replacedBytes = heapBytes(decoded.put(ByteBuffer.wrap(key), record));
+        long replacedBytes = heapBytes(decodedRecords.put(ByteBuffer.wrap(key), record));
         decodedBytes += heapBytes(record) - replacedBytes;
         overwrittenBytes += replacedBytes;
         boolean _ = rows(ShardTable.RECORDS).put(key, ByteBuffer.allocate(0));
@@ -88,15 +90,17 @@ final class Memtable implements Overlay {
     }
 
     /** The record for which a row stands, or null if the row has its own value. */
-    private @Nullable StoredRecord decoded(ShardTable table, byte[] key, @Nullable ByteBuffer row) {
+    private @Nullable StoredRecord decodedRecord(
+            ShardTable table, byte[] key, @Nullable ByteBuffer row) {
         return table == ShardTable.RECORDS && row != null && !row.hasRemaining()
-                ? decoded.get(ByteBuffer.wrap(key))
+                ? decodedRecords.get(ByteBuffer.wrap(key))
                 : null;
     }
 
-    private @Nullable ByteBuffer encoded(ShardTable table, byte[] key, @Nullable ByteBuffer row) {
-        StoredRecord record = decoded(table, key, row);
-        return record == null ? row : LogEntry.rowOf(record);
+    private @Nullable ByteBuffer encodedValue(
+            ShardTable table, byte[] key, @Nullable ByteBuffer row) {
+        StoredRecord record = decodedRecord(table, key, row);
+        return record == null ? row : LogEntry.toRow(record);
     }
 
     /**
@@ -109,21 +113,21 @@ final class Memtable implements Overlay {
             overwrittenBytes += value.remaining();
         }
         if (table == ShardTable.RECORDS && decodedBytes > 0) {
-            decodedBytes -= heapBytes(decoded.remove(ByteBuffer.wrap(key)));
+            decodedBytes -= heapBytes(decodedRecords.remove(ByteBuffer.wrap(key)));
         }
     }
 
     @Override
     public @Nullable RecordLookup record(byte[] recordKey) {
-        return rows(ShardTable.RECORDS).get(recordKey, row -> held(recordKey, row));
+        return rows(ShardTable.RECORDS).get(recordKey, row -> toLookup(recordKey, row));
     }
 
     boolean hasRecord(byte[] recordKey) {
         return rows(ShardTable.RECORDS).find(recordKey) != RowArena.NONE;
     }
 
-    private RecordLookup held(byte[] key, @Nullable ByteBuffer value) {
-        StoredRecord record = decoded(ShardTable.RECORDS, key, value);
+    private RecordLookup toLookup(byte[] key, @Nullable ByteBuffer value) {
+        StoredRecord record = decodedRecord(ShardTable.RECORDS, key, value);
         if (record != null) {
             return new RecordLookup.Found(record);
         }
@@ -131,23 +135,23 @@ final class Memtable implements Overlay {
             return value == null
                     ? RecordLookup.Missing.MISSING
                     : new RecordLookup.Found(RecordCodec.decode(value));
-        } catch (MalformedException impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (MalformedException e) {
+            throw new IllegalStateException(e);
         }
     }
 
     @Override
     public @Nullable Row row(ShardTable table, byte[] key) {
-        return rows(table).get(key, row -> Row.copyOf(encoded(table, key, row)));
+        return rows(table).get(key, row -> Row.copyOf(encodedValue(table, key, row)));
     }
 
     @Override
     public List<Iterator<byte[]>> keys(ShardTable table, byte[] start, boolean reverse) {
-        return rows(table).size() == 0 ? List.of() : rows(table).order().keys(start, reverse);
+        return rows(table).size() == 0 ? List.of() : rows(table).sortedIndex().keys(start, reverse);
     }
 
     @Override
-    public SortedSet<NodeId> uncountedTargets() {
+    public SortedSet<NodeId> unsyncedHintTargets() {
         return Collections.emptySortedSet();
     }
 
@@ -168,82 +172,88 @@ final class Memtable implements Overlay {
     final class Batch {
 
         @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-        private record Run(ShardTable table, long[] rows) {}
+        private record TableRows(ShardTable table, long[] rows) {}
 
-        private final List<Run> runs = new ArrayList<>();
+        private final List<TableRows> sections = new ArrayList<>();
 
         private Batch() {
             add(ShardTable.LISTING, isRemoved -> !isRemoved);
             add(ShardTable.EXPIRIES, isRemoved -> !isRemoved);
             add(ShardTable.RECORDS);
-            add(ShardTable.CELLS);
+            add(ShardTable.REGISTERS);
             add(ShardTable.EXPIRIES, isRemoved -> isRemoved);
-            add(ShardTable.CELL_LISTING);
+            add(ShardTable.REGISTER_LISTING);
             add(ShardTable.CHANGES);
             add(ShardTable.FOLDS);
-            add(ShardTable.OWED);
+            add(ShardTable.PENDING_REPAIRS);
             add(ShardTable.HINT_ORDER, isRemoved -> !isRemoved);
             add(ShardTable.HINTS);
             add(ShardTable.HINT_ORDER, isRemoved -> isRemoved);
         }
 
         private void add(ShardTable table) {
-            runs.add(new Run(table, rows(table).order().rows()));
+            sections.add(new TableRows(table, rows(table).sortedIndex().rows()));
         }
 
-        private void add(ShardTable table, Predicate<Boolean> chosen) {
+        private void add(ShardTable table, Predicate<Boolean> removalFilter) {
             long[] rows =
-                    Arrays.stream(rows(table).order().rows())
-                            .filter(row -> chosen.test(pack.value(newest(table, row)) == null))
+                    Arrays.stream(rows(table).sortedIndex().rows())
+                            .filter(row ->
+                                    removalFilter.test(
+                                            arena.value(latestVersion(table, row)) == null))
                             .toArray();
-            runs.add(new Run(table, rows));
+            sections.add(new TableRows(table, rows));
         }
 
-        private long newest(ShardTable table, long row) {
-            return rows(table).find(pack.key(row));
+        private long latestVersion(ShardTable table, long row) {
+            return rows(table).find(arena.key(row));
         }
 
         int size() {
-            return runs.stream().mapToInt(run -> run.rows().length).sum();
+            return sections.stream().mapToInt(section -> section.rows().length).sum();
         }
 
         /** Where a piece ends that begins there and writes about so much, a page for each row. */
-        int endWithin(int from, long maxBytes) {
-            int before = 0;
+        int chunkEnd(int from, long maxBytes) {
+            int sectionStart = 0;
             long bytes = 0;
-            for (Run run : runs) {
-                for (int i = Math.max(from - before, 0); i < run.rows().length; i++) {
+            for (TableRows section : sections) {
+                for (int i = Math.max(from - sectionStart, 0); i < section.rows().length; i++) {
                     if (bytes >= maxBytes) {
-                        return before + i;
+                        return sectionStart + i;
                     }
-                    ByteBuffer value = pack.value(newest(run.table(), run.rows()[i]));
+                    ByteBuffer value =
+                            arena.value(latestVersion(section.table(), section.rows()[i]));
                     bytes += Flusher.PAGE_BYTES + (value == null ? 0 : value.remaining());
-                    bytes += heapBytes(decoded(run.table(), pack.key(run.rows()[i]), value));
+                    bytes +=
+                            heapBytes(
+                                    decodedRecord(
+                                            section.table(), arena.key(section.rows()[i]), value));
                 }
-                before += run.rows().length;
+                sectionStart += section.rows().length;
             }
-            return before;
+            return sectionStart;
         }
 
         /** Stores the rows from one up to another, which is left out. */
         void store(int from, int to, Transaction transaction) {
-            int before = 0;
-            for (Run run : runs) {
-                int end = Math.min(to - before, run.rows().length);
-                for (int i = Math.max(from - before, 0); i < end; i++) {
-                    byte[] key = pack.key(run.rows()[i]);
-                    if (run.table() == ShardTable.RECORDS) {
-                        storeWithRecord(key, transaction);
+            int sectionStart = 0;
+            for (TableRows section : sections) {
+                int end = Math.min(to - sectionStart, section.rows().length);
+                for (int i = Math.max(from - sectionStart, 0); i < end; i++) {
+                    byte[] key = arena.key(section.rows()[i]);
+                    if (section.table() == ShardTable.RECORDS) {
+                        storeIndexRows(key, transaction);
                     }
-                    store(run.table(), key, transaction);
+                    store(section.table(), key, transaction);
                 }
-                before += run.rows().length;
+                sectionStart += section.rows().length;
             }
         }
 
-        private void storeWithRecord(byte[] recordKey, Transaction transaction) {
+        private void storeIndexRows(byte[] recordKey, Transaction transaction) {
             store(ShardTable.TOMBSTONES, recordKey, transaction);
-            if (pack.value(rows(ShardTable.RECORDS).find(recordKey)) == null) {
+            if (arena.value(rows(ShardTable.RECORDS).find(recordKey)) == null) {
                 transaction.remove(ShardTable.LISTING, KeyCodec.listingKeyOf(recordKey));
             }
         }
@@ -253,7 +263,7 @@ final class Memtable implements Overlay {
             if (row == RowArena.NONE) {
                 return;
             }
-            ByteBuffer value = encoded(table, key, pack.value(row));
+            ByteBuffer value = encodedValue(table, key, arena.value(row));
             if (value == null) {
                 transaction.remove(table, key);
             } else {
@@ -274,9 +284,9 @@ final class Memtable implements Overlay {
     }
 
     /** How many records, cells and hints there are: the rows that may each take a page. */
-    int scatteredRows() {
+    int dataRowCount() {
         return rows(ShardTable.RECORDS).size()
-                + rows(ShardTable.CELLS).size()
+                + rows(ShardTable.REGISTERS).size()
                 + rows(ShardTable.HINTS).size();
     }
 
@@ -286,7 +296,7 @@ final class Memtable implements Overlay {
         for (PackedRows table : tables) {
             rows += table.size();
         }
-        return pack.bytes() + decodedBytes + rows * PackedRows.INDEX_BYTES;
+        return arena.bytes() + decodedBytes + rows * PackedRows.INDEX_BYTES_PER_ROW;
     }
 
     /** The same with all that was written over, which the log still holds. */
@@ -296,6 +306,6 @@ final class Memtable implements Overlay {
 
     /** About what it takes on disk. */
     long diskBytes() {
-        return writtenBytes() + PAGE_SHARE_BYTES * rows(ShardTable.RECORDS).size();
+        return writtenBytes() + DISK_OVERHEAD_BYTES * rows(ShardTable.RECORDS).size();
     }
 }

@@ -18,90 +18,93 @@ final class MergingCursor implements AutoCloseable {
 
     static final byte[] ANY_PREFIX = {};
 
-    private final OverlayStack above;
+    private final OverlayStack overlays;
     private final ShardTable table;
     private final byte[] prefix;
     private final boolean reverse;
-    private final Iterator<byte[]> overlaid;
+    private final Iterator<byte[]> overlayKeys;
     private final SortedTables.Cursor cursor;
-    private byte @Nullable [] stored;
-    private byte @Nullable [] over;
-    private boolean atStored;
-    private boolean atOver;
+    private byte @Nullable [] tableKey;
+    private byte @Nullable [] overlayKey;
+    private boolean isAtTableRow;
+    private boolean isAtOverlayRow;
     private byte[] key = {};
 
     /**
      * Stands before the first row.
      *
-     * @param above taken before the view was
+     * @param overlays taken before the view was
      * @param prefix with which all keys begin that are shown
      * @param from the least key that is shown
      */
-    MergingCursor(OverlayStack above, ReadView view, ShardTable table, byte[] prefix, byte[] from) {
-        this(above, view, table, prefix, from, false);
+    MergingCursor(
+            OverlayStack overlays, ReadView view, ShardTable table, byte[] prefix, byte[] from) {
+        this(overlays, view, table, prefix, from, false);
     }
 
     /** In reverse, it descends from the last key below {@code start}. */
     MergingCursor(
-            OverlayStack above,
+            OverlayStack overlays,
             ReadView view,
             ShardTable table,
             byte[] prefix,
             byte[] start,
             boolean reverse) {
         this.reverse = reverse;
-        this.above = above;
+        this.overlays = overlays;
         this.table = table;
         this.prefix = prefix;
-        this.overlaid = above.keys(table, start, reverse);
+        this.overlayKeys = overlays.keys(table, start, reverse);
         this.cursor = view.cursor(table);
-        stored = keyIf(reverse ? cursor.seekBefore(start) : cursor.seek(start));
-        over = nextOver();
+        tableKey = readTableKey(reverse ? cursor.seekBefore(start) : cursor.seek(start));
+        overlayKey = nextOverlayKey();
     }
 
-    private byte @Nullable [] keyIf(boolean found) {
+    private byte @Nullable [] readTableKey(boolean found) {
         if (!found) {
             return null;
         }
         ByteBuffer buffer = cursor.key();
         byte[] bytes = new byte[buffer.remaining()];
         buffer.get(buffer.position(), bytes);
-        return ifPrefixed(bytes);
+        return filterByPrefix(bytes);
     }
 
-    private byte @Nullable [] nextOver() {
-        return overlaid.hasNext() ? ifPrefixed(overlaid.next()) : null;
+    private byte @Nullable [] nextOverlayKey() {
+        return overlayKeys.hasNext() ? filterByPrefix(overlayKeys.next()) : null;
     }
 
-    private byte @Nullable [] ifPrefixed(byte[] bytes) {
-        boolean isSo =
+    private byte @Nullable [] filterByPrefix(byte[] bytes) {
+        boolean hasPrefix =
                 bytes.length >= prefix.length
                         && Arrays.equals(bytes, 0, prefix.length, prefix, 0, prefix.length);
-        return isSo ? bytes : null;
+        return hasPrefix ? bytes : null;
     }
 
     /** Goes to the next row; false at the end. */
     boolean next() {
-        if (atStored) {
-            stored = keyIf(reverse ? cursor.previous() : cursor.next());
+        if (isAtTableRow) {
+            tableKey = readTableKey(reverse ? cursor.previous() : cursor.next());
         }
-        if (atOver) {
-            over = nextOver();
+        if (isAtOverlayRow) {
+            overlayKey = nextOverlayKey();
         }
-        byte[] lower = stored;
-        byte[] upper = over;
+        byte[] tableCandidate = tableKey;
+        byte[] overlayCandidate = overlayKey;
         int order =
-                lower == null
+                tableCandidate == null
                         ? 1
-                        : upper == null ? -1 : KeyRange.order(reverse).compare(lower, upper);
-        atStored = lower != null && order <= 0;
-        atOver = upper != null && order >= 0;
-        if (atOver && upper != null) {
-            key = upper;
-        } else if (atStored && lower != null) {
-            key = lower;
+                        : overlayCandidate == null
+                                ? -1
+                                : KeyRange.order(reverse).compare(tableCandidate, overlayCandidate);
+        isAtTableRow = tableCandidate != null && order <= 0;
+        isAtOverlayRow = overlayCandidate != null && order >= 0;
+        if (isAtOverlayRow && overlayCandidate != null) {
+            key = overlayCandidate;
+        } else if (isAtTableRow && tableCandidate != null) {
+            key = tableCandidate;
         }
-        return atStored || atOver;
+        return isAtTableRow || isAtOverlayRow;
     }
 
     /** The row's key. */
@@ -111,10 +114,10 @@ final class MergingCursor implements AutoCloseable {
 
     /** The row's value, good until the walk goes on, or null where it is removed. */
     @Nullable ByteBuffer value() {
-        if (!atOver) {
+        if (!isAtOverlayRow) {
             return cursor.value();
         }
-        Row row = Objects.requireNonNull(above.row(table, key), "an overlay has lost a row");
+        Row row = Objects.requireNonNull(overlays.row(table, key), "an overlay has lost a row");
         return row.buffer();
     }
 

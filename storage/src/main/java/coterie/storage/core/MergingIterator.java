@@ -25,39 +25,39 @@ final class MergingIterator implements Iterator<byte[]> {
     MergingIterator(List<Iterator<byte[]>> runs, boolean reverse) {
         this.order = KeyRange.order(reverse);
         this.runs = runs;
-        runs.forEach(run -> heads.add(after(run)));
+        runs.forEach(run -> heads.add(nextOrNull(run)));
     }
 
-    private static byte @Nullable [] after(Iterator<byte[]> run) {
+    private static byte @Nullable [] nextOrNull(Iterator<byte[]> run) {
         return run.hasNext() ? run.next() : null;
     }
 
-    private byte @Nullable [] least() {
-        byte[] least = null;
+    private byte @Nullable [] peek() {
+        byte[] nextKey = null;
         for (byte[] head : heads) {
-            if (head != null && (least == null || order.compare(head, least) < 0)) {
-                least = head;
+            if (head != null && (nextKey == null || order.compare(head, nextKey) < 0)) {
+                nextKey = head;
             }
         }
-        return least;
+        return nextKey;
     }
 
     @Override
     public boolean hasNext() {
-        return least() != null;
+        return peek() != null;
     }
 
     @Override
     public byte[] next() {
-        byte[] least = least();
-        if (least == null) {
+        byte[] nextKey = peek();
+        if (nextKey == null) {
             throw new NoSuchElementException();
         }
         for (int i = 0; i < heads.size(); i++) {
-            if (Arrays.equals(heads.get(i), least)) {
-                heads.set(i, after(runs.get(i)));
+            if (Arrays.equals(heads.get(i), nextKey)) {
+                heads.set(i, nextOrNull(runs.get(i)));
             }
         }
-        return least;
+        return nextKey;
     }
 }

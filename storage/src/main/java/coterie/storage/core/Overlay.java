@@ -32,7 +32,7 @@ sealed interface Overlay permits WriteBatch, Memtable {
     List<Iterator<byte[]>> keys(ShardTable table, byte[] start, boolean reverse);
 
     /** Those for whom it may have hints that the ledger does not count yet. */
-    SortedSet<NodeId> uncountedTargets();
+    SortedSet<NodeId> unsyncedHintTargets();
 
     boolean isEmpty();
 }

@@ -17,22 +17,22 @@ import org.jspecify.annotations.Nullable;
 record OverlayStack(List<Overlay> layers) {
 
     /** Nothing does. */
-    static final OverlayStack NOTHING = new OverlayStack(List.of());
+    static final OverlayStack EMPTY = new OverlayStack(List.of());
 
     /** The same with another layer over it. */
-    OverlayStack under(Overlay newest) {
-        List<Overlay> all = new ArrayList<>(layers.size() + 1);
-        all.add(newest);
-        all.addAll(layers);
-        return new OverlayStack(all);
+    OverlayStack withTop(Overlay topLayer) {
+        List<Overlay> newLayers = new ArrayList<>(layers.size() + 1);
+        newLayers.add(topLayer);
+        newLayers.addAll(layers);
+        return new OverlayStack(newLayers);
     }
 
     /** The record under a key, or null if LMDB has the last word. */
     @Nullable RecordLookup get(byte[] recordKey) {
         for (Overlay layer : layers) {
-            RecordLookup held = layer.record(recordKey);
-            if (held != null) {
-                return held;
+            RecordLookup lookup = layer.record(recordKey);
+            if (lookup != null) {
+                return lookup;
             }
         }
         return null;

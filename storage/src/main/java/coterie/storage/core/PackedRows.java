@@ -17,29 +17,29 @@ import org.jspecify.annotations.Nullable;
 final class PackedRows {
 
     /** About what a row takes outside the pack: in the hash table, and in the two orders. */
-    static final int INDEX_BYTES = 64;
+    static final int INDEX_BYTES_PER_ROW = 64;
 
-    private static final int FIRST_SLOTS = 16;
+    private static final int INITIAL_SLOTS = 16;
 
-    private final RowArena pack;
+    private final RowArena arena;
     private final KeyedHash hash;
     private final StampedLock lock = new StampedLock();
 
     /** The hash table, at most half full: a key's newest row, and the key's hash. */
-    private long[] slots = new long[FIRST_SLOTS];
+    private long[] slots = new long[INITIAL_SLOTS];
 
-    private int[] hashes = new int[FIRST_SLOTS];
+    private int[] hashes = new int[INITIAL_SLOTS];
 
     /** Each key's first row, in the order in which they came. */
-    private long[] arrived = new long[FIRST_SLOTS / 2];
+    private long[] insertionOrder = new long[INITIAL_SLOTS / 2];
 
     private volatile int size;
-    private volatile KeyOrder order;
+    private volatile SortedKeyIndex sortedIndex;
 
-    PackedRows(RowArena pack, KeyedHash hash) {
-        this.pack = pack;
+    PackedRows(RowArena arena, KeyedHash hash) {
+        this.arena = arena;
         this.hash = hash;
-        this.order = new KeyOrder(pack);
+        this.sortedIndex = new SortedKeyIndex(arena);
     }
 
     /**
@@ -50,20 +50,20 @@ final class PackedRows {
      * @return whether it took that room
      */
     boolean put(byte[] key, @Nullable ByteBuffer value) {
-        int hashed = hash.of(key);
-        int slot = slotOf(key, hashed);
-        long before = slots[slot];
-        boolean fits = before != RowArena.NONE && pack.fits(before, value);
-        long row = fits ? before : pack.add(key, value);
+        int keyHash = hash.of(key);
+        int slot = slotOf(key, keyHash);
+        long previousRow = slots[slot];
+        boolean fits = previousRow != RowArena.NONE && arena.fits(previousRow, value);
+        long row = fits ? previousRow : arena.add(key, value);
         long stamp = lock.writeLock();
         try {
             if (fits) {
-                pack.replace(row, value);
+                arena.replace(row, value);
             }
             slots[slot] = row;
-            hashes[slot] = hashed;
-            if (before == RowArena.NONE) {
-                arrive(row);
+            hashes[slot] = keyHash;
+            if (previousRow == RowArena.NONE) {
+                recordNewKey(row);
             }
         } finally {
             lock.unlockWrite(stamp);
@@ -77,59 +77,59 @@ final class PackedRows {
     }
 
     /** The slot that has the key, or the free one that would. */
-    private int slotOf(byte[] key, int hashed) {
+    private int slotOf(byte[] key, int keyHash) {
         int mask = slots.length - 1;
-        int slot = hashed & mask;
+        int slot = keyHash & mask;
         while (slots[slot] != RowArena.NONE
-                && (hashes[slot] != hashed || pack.compare(slots[slot], key) != 0)) {
+                && (hashes[slot] != keyHash || arena.compare(slots[slot], key) != 0)) {
             slot = (slot + 1) & mask;
         }
         return slot;
     }
 
-    private void arrive(long row) {
-        int before = size;
-        arrived[before] = row;
-        size = before + 1;
-        if (size == arrived.length) {
+    private void recordNewKey(long row) {
+        int index = size;
+        insertionOrder[index] = row;
+        size = index + 1;
+        if (size == insertionOrder.length) {
             grow();
         }
     }
 
     private void grow() {
-        long[] larger = new long[2 * slots.length];
-        int[] theirHashes = new int[larger.length];
-        int mask = larger.length - 1;
+        long[] newSlots = new long[2 * slots.length];
+        int[] newHashes = new int[newSlots.length];
+        int mask = newSlots.length - 1;
         for (int i = 0; i < slots.length; i++) {
             if (slots[i] != RowArena.NONE) {
                 int slot = hashes[i] & mask;
-                while (larger[slot] != RowArena.NONE) {
+                while (newSlots[slot] != RowArena.NONE) {
                     slot = (slot + 1) & mask;
                 }
-                larger[slot] = slots[i];
-                theirHashes[slot] = hashes[i];
+                newSlots[slot] = slots[i];
+                newHashes[slot] = hashes[i];
             }
         }
-        arrived = Arrays.copyOf(arrived, larger.length / 2);
-        slots = larger;
-        hashes = theirHashes;
+        insertionOrder = Arrays.copyOf(insertionOrder, newSlots.length / 2);
+        slots = newSlots;
+        hashes = newHashes;
     }
 
     /**
      * What a reading makes of a key's row, or null where the key has none.
      *
-     * @param reading is given the value where it lies, or null where the row is removed; the writer
+     * @param decoder is given the value where it lies, or null where the row is removed; the writer
      *     waits for it, and may overwrite the value afterwards
      */
-    <T> @Nullable T get(byte[] key, Function<@Nullable ByteBuffer, T> reading) {
+    <T> @Nullable T get(byte[] key, Function<@Nullable ByteBuffer, T> decoder) {
         if (size == 0) {
             return null;
         }
-        int hashed = hash.of(key);
+        int keyHash = hash.of(key);
         long stamp = lock.readLock();
         try {
-            long row = slots[slotOf(key, hashed)];
-            return row == RowArena.NONE ? null : reading.apply(pack.value(row));
+            long row = slots[slotOf(key, keyHash)];
+            return row == RowArena.NONE ? null : decoder.apply(arena.value(row));
         } finally {
             lock.unlockRead(stamp);
         }
@@ -139,21 +139,21 @@ final class PackedRows {
      * The order of all keys so far. Several threads may sort the same ones, which does no harm. Its
      * rows stand for their keys alone, since a value may have outgrown its first room.
      */
-    KeyOrder order() {
-        KeyOrder known = order;
-        if (known.size() == size) {
-            return known;
+    SortedKeyIndex sortedIndex() {
+        SortedKeyIndex cachedIndex = sortedIndex;
+        if (cachedIndex.size() == size) {
+            return cachedIndex;
         }
-        long[] newcomers;
+        long[] newRows;
         long stamp = lock.readLock();
         try {
-            newcomers = Arrays.copyOfRange(arrived, known.size(), size);
+            newRows = Arrays.copyOfRange(insertionOrder, cachedIndex.size(), size);
         } finally {
             lock.unlockRead(stamp);
         }
-        KeyOrder all = known.with(newcomers);
-        order = all;
-        return all;
+        SortedKeyIndex newIndex = cachedIndex.withRows(newRows);
+        sortedIndex = newIndex;
+        return newIndex;
     }
 
     int size() {

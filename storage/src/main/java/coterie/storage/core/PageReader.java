@@ -4,10 +4,6 @@ import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.Cell;
-import coterie.storage.CellListing;
-import coterie.storage.CellLookup;
-import coterie.storage.CellScan;
 import coterie.storage.ChangeScan;
 import coterie.storage.ExpiryScan;
 import coterie.storage.FoldScan;
@@ -19,6 +15,10 @@ import coterie.storage.Listing;
 import coterie.storage.Page;
 import coterie.storage.RangeScan;
 import coterie.storage.RecordLookup;
+import coterie.storage.RegisterListing;
+import coterie.storage.RegisterLookup;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRowScan;
 import coterie.storage.Scan;
 import coterie.storage.Slot;
 import coterie.storage.StampScan;
@@ -29,15 +29,15 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.map.Folding;
-import coterie.storage.map.TotalVersion;
-import coterie.storage.table.CellRows;
-import coterie.storage.table.ChangeRows;
+import coterie.storage.map.CounterFolding;
+import coterie.storage.map.CounterSubtotalVersion;
+import coterie.storage.table.ChangeIndexRows;
 import coterie.storage.table.ExpiryRows;
+import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.Rows;
 import coterie.storage.table.ShardTable;
-import coterie.storage.table.SideReader;
+import coterie.storage.table.SideTableReader;
 import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -56,26 +56,26 @@ import org.jspecify.annotations.Nullable;
 final class PageReader {
 
     /** The least that a key costs in a listing, which bounds a step among many deleted keys. */
-    private static final long MIN_LISTED_BYTES = 16L << 10;
+    private static final long MIN_BYTES_PER_KEY = 16L << 10;
 
-    private static final long MAX_LISTED_BYTES = 1_000 * MIN_LISTED_BYTES;
+    private static final long MAX_LISTING_PAGE_BYTES = 1_000 * MIN_BYTES_PER_KEY;
 
-    private static final long MAX_FOLDED_BYTES = 1L << 20;
+    private static final long MAX_FOLD_SCAN_PAGE_BYTES = 1L << 20;
 
     /** Keeps a page of changes within the smallest frame between nodes. */
     private static final int MAX_CONTEXT_DOTS = 16_384;
 
-    private final OverlayStack above;
+    private final OverlayStack overlays;
     private final ReadView view;
     private final Rows rows;
 
     /**
-     * @param above taken before the view was opened
+     * @param overlays taken before the view was opened
      */
-    PageReader(OverlayStack above, ReadView view) {
-        this.above = above;
+    PageReader(OverlayStack overlays, ReadView view) {
+        this.overlays = overlays;
         this.view = view;
-        this.rows = new LayeredRows(above, view);
+        this.rows = new LayeredRows(overlays, view);
     }
 
     /**
@@ -96,22 +96,26 @@ final class PageReader {
             this(table, prefix, from, isBeforeEnd, false);
         }
 
-        /** The rows whose keys are {@code head} followed by a key of the range. */
-        static Range of(ShardTable table, byte[] head, KeyRange keys) {
-            byte[] lower = concat(head, keys.lowerBound());
-            byte[] upper = concat(head, keys.upperBound());
+        /** The rows whose keys are {@code rowPrefix} followed by a key of the range. */
+        static Range of(ShardTable table, byte[] rowPrefix, KeyRange keys) {
+            byte[] lower = concat(rowPrefix, keys.lowerBound());
+            byte[] upper = concat(rowPrefix, keys.upperBound());
             return keys.reverse()
                     ? new Range(
                             table,
-                            head,
+                            rowPrefix,
                             upper,
                             row -> Arrays.compareUnsigned(row, lower) >= 0,
                             true)
-                    : new Range(table, head, lower, row -> Arrays.compareUnsigned(row, upper) < 0);
+                    : new Range(
+                            table, rowPrefix, lower, row -> Arrays.compareUnsigned(row, upper) < 0);
         }
 
-        private static byte[] concat(byte[] head, byte[] tail) {
-            return ByteBuffer.allocate(head.length + tail.length).put(head).put(tail).array();
+        private static byte[] concat(byte[] rowPrefix, byte[] suffix) {
+            return ByteBuffer.allocate(rowPrefix.length + suffix.length)
+                    .put(rowPrefix)
+                    .put(suffix)
+                    .array();
         }
 
         static Range after(ShardTable table, byte[] prefix, byte @Nullable [] after) {
@@ -131,36 +135,36 @@ final class PageReader {
         Decoded<E, C> decode(byte[] key, ByteBuffer value) throws MalformedException;
     }
 
-    private <E, C> Page<E, C> walk(
+    private <E, C> Page<E, C> readPage(
             Range range, int maxEntries, long maxBytes, Decoder<E, C> decoder) {
         List<E> entries = new ArrayList<>();
         long bytes = 0;
-        C last = null;
-        try (MergingCursor walk =
+        C lastPosition = null;
+        try (MergingCursor cursor =
                 new MergingCursor(
-                        above,
+                        overlays,
                         view,
                         range.table(),
                         range.prefix(),
                         range.from(),
                         range.reverse())) {
-            while (walk.next() && range.isBeforeEnd().test(walk.key())) {
-                ByteBuffer value = walk.value();
+            while (cursor.next() && range.isBeforeEnd().test(cursor.key())) {
+                ByteBuffer value = cursor.value();
                 if (value == null) {
                     continue;
                 }
-                if (last != null && (entries.size() >= maxEntries || bytes >= maxBytes)) {
-                    return new Page<>(entries, last);
+                if (lastPosition != null && (entries.size() >= maxEntries || bytes >= maxBytes)) {
+                    return new Page<>(entries, lastPosition);
                 }
                 try {
-                    Decoded<E, C> row = decoder.decode(walk.key(), value);
+                    Decoded<E, C> row = decoder.decode(cursor.key(), value);
                     if (row.entry() != null) {
                         entries.add(row.entry());
                     }
-                    last = row.position();
+                    lastPosition = row.position();
                     bytes += row.bytes();
                 } catch (MalformedException e) {
-                    view.damaged(range.table(), e);
+                    view.reportCorruption(range.table(), e);
                 }
             }
         }
@@ -168,21 +172,21 @@ final class PageReader {
     }
 
     @SuppressWarnings("unchecked") // each case returns the type that its scan declares
-    <P> P read(TableScan<P> request, SideReader.Unreadable unreadable) {
+    <P> P read(TableScan<P> request, SideTableReader.UnreadableHintListener onCorruptHint) {
         return (P)
                 switch (request) {
                     case Scan scan -> records(scan);
                     case Listing listing -> keys(listing);
-                    case HintScan scan -> hints(scan, unreadable);
+                    case HintScan scan -> hints(scan, onCorruptHint);
                     case TombstoneScan scan -> tombstones(scan);
-                    case FoldScan scan -> folds(scan);
+                    case FoldScan scan -> foldCandidates(scan);
                     case ExpiryScan scan -> expiries(scan);
-                    case CellScan scan -> cells(scan);
-                    case CellLookup lookup -> cells(lookup);
-                    case CellListing listing -> listedCells(listing);
+                    case RegisterRowScan scan -> registerRows(scan);
+                    case RegisterLookup lookup -> registerRows(lookup);
+                    case RegisterListing listing -> listedRegisters(listing);
                     case RangeScan.OfRecords scan -> recordRange(scan);
-                    case StampScan scan -> new ChangeRows(rows).stamps(scan);
-                    case ChangeScan _, RangeScan.OfCells _ ->
+                    case StampScan scan -> new ChangeIndexRows(rows).stamps(scan);
+                    case ChangeScan _, RangeScan.OfRegisters _ ->
                             throw new IllegalArgumentException("this scan needs two views");
                 };
     }
@@ -191,27 +195,27 @@ final class PageReader {
     ChangeScan.Result withContexts(ChangeScan.Result page, Partitioner partitioner) {
         List<ChangeScan.Entry> entries = new ArrayList<>();
         long bytes = 0;
-        int dots = 0;
+        int dotCount = 0;
         for (ChangeScan.Entry entry : page.entries()) {
-            if (bytes >= MAX_LISTED_BYTES || dots >= MAX_CONTEXT_DOTS) {
+            if (bytes >= MAX_LISTING_PAGE_BYTES || dotCount >= MAX_CONTEXT_DOTS) {
                 return new ChangeScan.Result(
                         page.from(),
                         entries,
                         entries.getLast().position(),
                         false,
-                        page.isIndexed());
+                        page.isIndexComplete());
             }
             byte[] recordKey = KeyCodec.recordKey(partitioner.of(entry.key()), entry.key());
-            RecordLookup applied = above.get(recordKey);
-            Siblings held = (applied != null ? applied : view.record(recordKey)).siblings();
-            bytes += held.sizeBytes();
-            dots += held.context().size();
+            RecordLookup buffered = overlays.get(recordKey);
+            Siblings siblings = (buffered != null ? buffered : view.record(recordKey)).siblings();
+            bytes += siblings.sizeBytes();
+            dotCount += siblings.context().size();
             entries.add(
                     new ChangeScan.Entry(
-                            entry.position(), entry.key(), entry.stamp(), held.context()));
+                            entry.position(), entry.key(), entry.stamp(), siblings.context()));
         }
         return new ChangeScan.Result(
-                page.from(), entries, page.to(), page.isAtEnd(), page.isIndexed());
+                page.from(), entries, page.to(), page.isAtEnd(), page.isIndexComplete());
     }
 
     Page<Scan.Entry, Key> records(Scan scan) {
@@ -233,7 +237,7 @@ final class PageReader {
                                                 hashes.last())
                                         <= 0;
         Range range = new Range(ShardTable.RECORDS, prefix, from, isBeforeEnd);
-        return walk(
+        return readPage(
                 range,
                 scan.maxRecords(),
                 scan.maxBytes(),
@@ -246,24 +250,25 @@ final class PageReader {
 
     private Page<byte[], byte[]> keys(Listing listing) {
         Range range = range(ShardTable.LISTING, listing);
-        return walk(
+        return readPage(
                 range,
                 listing.limit(),
-                MAX_LISTED_BYTES,
+                MAX_LISTING_PAGE_BYTES,
                 (row, _) -> {
                     Key key = listedKey(listing, range, row);
                     byte[] recordKey = KeyCodec.recordKey(listing.partition(), key);
-                    RecordLookup applied = above.get(recordKey);
-                    RecordLookup held = applied != null ? applied : view.record(recordKey);
+                    RecordLookup buffered = overlays.get(recordKey);
+                    RecordLookup current = buffered != null ? buffered : view.record(recordKey);
                     boolean isLive =
-                            held instanceof RecordLookup.Damaged || listing.isLive(held.siblings());
-                    long bytes = Math.max(MIN_LISTED_BYTES, held.siblings().sizeBytes());
+                            current instanceof RecordLookup.Corrupt
+                                    || listing.isLive(current.siblings());
+                    long bytes = Math.max(MIN_BYTES_PER_KEY, current.siblings().sizeBytes());
                     return new Decoded<>(isLive ? key.bytes() : null, key.bytes(), bytes);
                 });
     }
 
     private Page<Scan.Entry, Key> recordRange(RangeScan.OfRecords scan) {
-        return inKeyOrder(
+        return readInKeyOrder(
                 scan,
                 ShardTable.RECORDS,
                 ShardTable.LISTING,
@@ -275,12 +280,13 @@ final class PageReader {
                                         : view.decode(row, value)));
     }
 
-    Page<CellScan.Entry, Key> cellRange(RangeScan.OfCells scan) {
-        return inKeyOrder(
+    Page<RegisterRowScan.Entry, Key> registerRange(RangeScan.OfRegisters scan) {
+        return readInKeyOrder(
                 scan,
-                ShardTable.CELLS,
-                ShardTable.CELL_LISTING,
-                (key, _, value) -> new CellScan.Entry(key, CellRows.decode(rows, value)));
+                ShardTable.REGISTERS,
+                ShardTable.REGISTER_LISTING,
+                (key, _, value) ->
+                        new RegisterRowScan.Entry(key, RegisterRowReader.decode(rows, value)));
     }
 
     private interface EntryDecoder<E> {
@@ -288,43 +294,47 @@ final class PageReader {
     }
 
     /** A collection is in key order in the table itself, which saves a lookup for each key. */
-    private <E> Page<E, Key> inKeyOrder(
+    private <E> Page<E, Key> readInKeyOrder(
             RangeScan<?> scan, ShardTable table, ShardTable index, EntryDecoder<E> decoder) {
         KeyRange keys = scan.keys();
-        boolean isDirect = Key.namesCollection(keys.bucket(), keys.prefix());
+        boolean isSingleCollection = Key.isWithinOneCollection(keys.bucket(), keys.prefix());
         byte[] prefix =
-                isDirect
+                isSingleCollection
                         ? KeyCodec.recordKey(keys.partition(), Key.of(keys.bucket(), keys.prefix()))
                         : RowKeys.listing(keys.partition(), keys.bucket(), keys.prefix());
-        byte[] head = Arrays.copyOf(prefix, prefix.length - keys.prefix().length);
-        return walk(
-                Range.of(isDirect ? table : index, head, keys),
+        byte[] rowPrefix = Arrays.copyOf(prefix, prefix.length - keys.prefix().length);
+        return readPage(
+                Range.of(isSingleCollection ? table : index, rowPrefix, keys),
                 scan.maxRows(),
                 scan.maxBytes(),
                 (row, value) -> {
                     Key key =
-                            Key.of(keys.bucket(), Arrays.copyOfRange(row, head.length, row.length));
-                    byte[] recordKey = isDirect ? row : KeyCodec.recordKey(keys.partition(), key);
-                    ByteBuffer stored = isDirect ? value : rows.get(table, recordKey);
+                            Key.of(
+                                    keys.bucket(),
+                                    Arrays.copyOfRange(row, rowPrefix.length, row.length));
+                    byte[] recordKey =
+                            isSingleCollection ? row : KeyCodec.recordKey(keys.partition(), key);
+                    ByteBuffer stored = isSingleCollection ? value : rows.get(table, recordKey);
                     long bytes = row.length + (stored == null ? 0L : stored.remaining());
                     return new Decoded<>(decoder.decode(key, recordKey, stored), key, bytes);
                 });
     }
 
-    private CellListing.Result listedCells(CellListing listing) {
+    private RegisterListing.Result listedRegisters(RegisterListing listing) {
         Listing keys = listing.keys();
-        Range range = range(ShardTable.CELL_LISTING, keys);
-        Cell own = CellRows.own(rows, keys.partition());
-        Decoder<CellScan.Entry, Key> decoder =
+        Range range = range(ShardTable.REGISTER_LISTING, keys);
+        RegisterRow partitionRow = RegisterRowReader.partitionRow(rows, keys.partition());
+        Decoder<RegisterRowScan.Entry, Key> decoder =
                 (row, _) -> {
                     Key key = listedKey(keys, range, row);
-                    Cell cell = CellRows.get(rows, keys.partition(), key);
+                    RegisterRow registerRow = RegisterRowReader.get(rows, keys.partition(), key);
                     return new Decoded<>(
-                            new CellScan.Entry(key, cell),
+                            new RegisterRowScan.Entry(key, registerRow),
                             key,
-                            key.bytes().length + cell.sizeBytes());
+                            key.bytes().length + registerRow.sizeBytes());
                 };
-        return new CellListing.Result(own, walk(range, keys.limit(), listing.maxBytes(), decoder));
+        return new RegisterListing.Result(
+                partitionRow, readPage(range, keys.limit(), listing.maxBytes(), decoder));
     }
 
     private static Range range(ShardTable table, Listing listing) {
@@ -342,14 +352,14 @@ final class PageReader {
         return Key.of(listing.bucket(), Arrays.copyOfRange(row, start, row.length));
     }
 
-    private Page<CellScan.Entry, Key> cells(CellScan scan) {
-        return cells(
-                range(ShardTable.CELLS, scan.partition(), scan.after()),
-                scan.maxCells(),
+    private Page<RegisterRowScan.Entry, Key> registerRows(RegisterRowScan scan) {
+        return registerRows(
+                range(ShardTable.REGISTERS, scan.partition(), scan.after()),
+                scan.maxRows(),
                 scan.maxBytes());
     }
 
-    private Page<CellScan.Entry, Key> cells(CellLookup lookup) {
+    private Page<RegisterRowScan.Entry, Key> registerRows(RegisterLookup lookup) {
         byte[] partition = RowKeys.partition(lookup.partition());
         byte[] after =
                 lookup.after() == null
@@ -362,107 +372,118 @@ final class PageReader {
                             .put(partition)
                             .putLong(hash)
                             .array();
-            ranges.add(Range.after(ShardTable.CELLS, prefix, after));
+            ranges.add(Range.after(ShardTable.REGISTERS, prefix, after));
         }
         for (Key key : lookup.keys()) {
-            byte[] only = KeyCodec.recordKey(lookup.partition(), key);
-            if (after == null || Arrays.compareUnsigned(only, after) > 0) {
+            byte[] exactKey = KeyCodec.recordKey(lookup.partition(), key);
+            if (after == null || Arrays.compareUnsigned(exactKey, after) > 0) {
                 ranges.add(
-                        new Range(ShardTable.CELLS, only, only, row -> row.length == only.length));
+                        new Range(
+                                ShardTable.REGISTERS,
+                                exactKey,
+                                exactKey,
+                                row -> row.length == exactKey.length));
             }
         }
-        List<CellScan.Entry> entries = new ArrayList<>();
+        List<RegisterRowScan.Entry> entries = new ArrayList<>();
         long bytes = 0;
         for (Range range : ranges) {
-            Page<CellScan.Entry, Key> page =
-                    cells(range, CellLookup.MAX_CELLS - entries.size(), lookup.maxBytes());
-            for (CellScan.Entry entry : page.entries()) {
+            Page<RegisterRowScan.Entry, Key> page =
+                    registerRows(
+                            range, RegisterLookup.MAX_ROWS - entries.size(), lookup.maxBytes());
+            for (RegisterRowScan.Entry entry : page.entries()) {
                 entries.add(entry);
-                bytes += entry.cell().sizeBytes();
+                bytes += entry.row().sizeBytes();
             }
             if (page.resumeAfter() != null) {
                 return new Page<>(entries, page.resumeAfter());
             }
-            if (bytes >= lookup.maxBytes() || entries.size() == CellLookup.MAX_CELLS) {
+            if (bytes >= lookup.maxBytes() || entries.size() == RegisterLookup.MAX_ROWS) {
                 return new Page<>(entries, entries.getLast().key());
             }
         }
         return new Page<>(entries, null);
     }
 
-    private Page<CellScan.Entry, Key> cells(Range range, int maxCells, long maxBytes) {
-        return walk(
+    private Page<RegisterRowScan.Entry, Key> registerRows(Range range, int maxRows, long maxBytes) {
+        return readPage(
                 range,
-                maxCells,
+                maxRows,
                 maxBytes,
                 (row, value) -> {
                     long bytes = (long) row.length + value.remaining();
                     Key key = ReadView.keyOf(row);
                     return new Decoded<>(
-                            new CellScan.Entry(key, CellRows.decode(rows, value)), key, bytes);
+                            new RegisterRowScan.Entry(key, RegisterRowReader.decode(rows, value)),
+                            key,
+                            bytes);
                 });
     }
 
     private Page<TombstoneScan.Entry, Key> tombstones(TombstoneScan scan) {
         Range range = range(ShardTable.TOMBSTONES, scan.partition(), scan.after());
-        return walk(
+        return readPage(
                 range,
                 scan.maxRecords(),
                 Long.MAX_VALUE,
                 (row, value) -> {
                     Key key = ReadView.keyOf(row);
-                    return new Decoded<>(SideReader.entry(key, value), key, 0);
+                    return new Decoded<>(SideTableReader.decodeTombstoneEntry(key, value), key, 0);
                 });
     }
 
-    private Page<FoldScan.Entry, Key> folds(FoldScan scan) {
+    private Page<FoldScan.Entry, Key> foldCandidates(FoldScan scan) {
         Range range = range(ShardTable.FOLDS, scan.partition(), scan.key());
-        if (scan.isOnlyKey()) {
-            byte[] only = KeyCodec.recordKey(scan.partition(), Objects.requireNonNull(scan.key()));
+        if (scan.isSingleKey()) {
+            byte[] exactKey =
+                    KeyCodec.recordKey(scan.partition(), Objects.requireNonNull(scan.key()));
             range =
                     new Range(
                             ShardTable.FOLDS,
                             range.prefix(),
-                            only,
-                            row -> Arrays.equals(row, only));
+                            exactKey,
+                            row -> Arrays.equals(row, exactKey));
         }
-        return walk(
+        return readPage(
                 range,
                 Integer.MAX_VALUE,
-                MAX_FOLDED_BYTES,
+                MAX_FOLD_SCAN_PAGE_BYTES,
                 (row, value) -> {
                     Key key = ReadView.keyOf(row);
                     Input in = new Input(value);
                     long commit = in.u64();
-                    List<TotalVersion> listed = TotalVersion.decode(in);
-                    RecordLookup applied = above.get(row);
-                    RecordLookup held = applied != null ? applied : view.record(row);
+                    List<CounterSubtotalVersion> indexedTotals = CounterSubtotalVersion.decode(in);
+                    RecordLookup buffered = overlays.get(row);
+                    RecordLookup current = buffered != null ? buffered : view.record(row);
                     FoldScan.Entry entry =
-                            held instanceof RecordLookup.Found(StoredRecord record)
+                            current instanceof RecordLookup.Found(StoredRecord record)
                                             && record.verified()
                                     ? new FoldScan.Entry(
                                             key,
-                                            record.copies(),
+                                            record.replicaCount(),
                                             commit,
-                                            Folding.unchanged(record.siblings(), listed))
+                                            CounterFolding.unchangedCandidates(
+                                                    record.siblings(), indexedTotals))
                                     : null;
                     return new Decoded<>(
-                            entry, key, Math.max(MIN_LISTED_BYTES, held.siblings().sizeBytes()));
+                            entry,
+                            key,
+                            Math.max(MIN_BYTES_PER_KEY, current.siblings().sizeBytes()));
                 });
     }
 
     private Page<ExpiryScan.Entry, ExpiryScan.Entry> expiries(ExpiryScan scan) {
-        byte[] prefix = ExpiryRows.prefix(scan.ofCells());
+        byte[] prefix = ExpiryRows.prefix(scan.forRegisters());
         ExpiryScan.Entry after = scan.after();
         byte[] from =
                 after == null
                         ? prefix
                         : KeyRange.successor(
                                 ExpiryRows.key(
-                                        scan.ofCells(),
+                                        scan.forRegisters(),
                                         after.expiresAtMillis(),
                                         KeyCodec.recordKey(after.partition(), after.key())));
-        return walk(
+        return readPage(
                 new Range(
                         ShardTable.EXPIRIES,
                         prefix,
@@ -483,31 +504,35 @@ final class PageReader {
                 table, prefix, after == null ? prefix : KeyCodec.recordKey(partition, after));
     }
 
-    private Page<HintScan.Entry, Long> hints(HintScan scan, SideReader.Unreadable unreadable) {
-        SortedSet<Long> corrupt = new TreeSet<>();
+    private Page<HintScan.Entry, Long> hints(
+            HintScan scan, SideTableReader.UnreadableHintListener onCorruptHint) {
+        SortedSet<Long> corruptOrders = new TreeSet<>();
         Range range =
                 Range.after(
                         ShardTable.HINT_ORDER,
-                        RowKeys.target(scan.target()),
+                        RowKeys.hintTargetPrefix(scan.target()),
                         RowKeys.hintOrder(scan.target(), scan.afterOrder()));
         Decoder<HintScan.Entry, Long> decoder =
                 (row, value) -> {
                     long order = ByteBuffer.wrap(row).getLong(row.length - Long.BYTES);
-                    corrupt.add(order); // unless it can be decoded
-                    HintCodec.Row index = HintCodec.decodeRow(value);
-                    corrupt.remove(order);
-                    Slot.Hint slot = new Slot.Hint(scan.target(), index.key());
-                    if (SideReader.hint(rows, slot) instanceof HintLookup.Found(Hint hint)
+                    corruptOrders.add(order); // unless it can be decoded
+                    HintCodec.OrderIndexRow indexRow = HintCodec.decodeRow(value);
+                    corruptOrders.remove(order);
+                    Slot.Hint slot = new Slot.Hint(scan.target(), indexRow.key());
+                    if (SideTableReader.hint(rows, slot) instanceof HintLookup.Found(Hint hint)
                             && hint.order() == order) {
                         return new Decoded<>(
-                                new HintScan.Entry(index.key(), hint), order, index.weightBytes());
+                                new HintScan.Entry(indexRow.key(), hint),
+                                order,
+                                indexRow.accountedBytes());
                     }
-                    unreadable.found(slot, order);
-                    return new Decoded<>(null, order, index.weightBytes());
+                    onCorruptHint.onUnreadable(slot, order);
+                    return new Decoded<>(null, order, indexRow.accountedBytes());
                 };
-        Page<HintScan.Entry, Long> page = walk(range, scan.maxHints(), scan.maxBytes(), decoder);
-        if (!corrupt.isEmpty()) {
-            SideReader.seek(rows, scan.target(), corrupt, unreadable);
+        Page<HintScan.Entry, Long> page =
+                readPage(range, scan.maxHints(), scan.maxBytes(), decoder);
+        if (!corruptOrders.isEmpty()) {
+            SideTableReader.findHintsByOrder(rows, scan.target(), corruptOrders, onCorruptHint);
         }
         return page;
     }

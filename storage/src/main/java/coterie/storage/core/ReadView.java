@@ -29,7 +29,7 @@ final class ReadView implements AutoCloseable, Rows {
      *
      * @throws ClosedStoreException if the store has been closed
      */
-    ReadView renew() {
+    ReadView open() {
         view.open();
         return this;
     }
@@ -50,9 +50,9 @@ final class ReadView implements AutoCloseable, Rows {
         try {
             return new RecordLookup.Found(RecordCodec.decode(stored));
         } catch (MalformedException _) {
-            tables.damaged().increment();
-            tables.reports().met(recordKey);
-            return RecordLookup.Damaged.DAMAGED;
+            tables.corruptionCount().increment();
+            tables.corruptionReports().report(recordKey);
+            return RecordLookup.Corrupt.CORRUPT;
         }
     }
 
@@ -82,7 +82,7 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     @Override
-    public void damaged(ShardTable table, MalformedException cause) {
-        tables.damaged(table, cause);
+    public void reportCorruption(ShardTable table, MalformedException cause) {
+        tables.reportCorruption(table, cause);
     }
 }

@@ -35,7 +35,7 @@ final class RowArena {
     static final int MAX_CHUNK_BYTES = (6 << 20) - 64;
 
     /** A record grows by about so much when three more replicas have coordinated a write of it. */
-    static final int SPARE_BYTES = 56;
+    static final int VALUE_HEADROOM_BYTES = 56;
 
     private static final int FIRST_CHUNK_BYTES = 64 << 10;
 
@@ -43,11 +43,11 @@ final class RowArena {
      * A new array is this part of all so far, and holds at least so many rows. So little memory
      * lies unused, which no bound counts.
      */
-    private static final int PART = 4;
+    private static final int GROWTH_DIVISOR = 4;
 
-    private static final int ROOM_AT = Integer.BYTES;
-    private static final int LENGTH_AT = 2 * Integer.BYTES;
-    private static final int KEY_AT = 3 * Integer.BYTES;
+    private static final int CAPACITY_OFFSET = Integer.BYTES;
+    private static final int LENGTH_OFFSET = 2 * Integer.BYTES;
+    private static final int KEY_OFFSET = 3 * Integer.BYTES;
     private static final int REMOVED = -1;
 
     private static final VarHandle INTS =
@@ -56,8 +56,8 @@ final class RowArena {
     /** The first one is empty, so that no row has the address {@link #NONE}. */
     private volatile byte[][] chunks = {{}};
 
-    private int filling;
-    private int used;
+    private int currentChunk;
+    private int usedInChunk;
     private long bytes;
 
     /**
@@ -66,56 +66,60 @@ final class RowArena {
      * @param value null where it is removed
      */
     long add(byte[] key, @Nullable ByteBuffer value) {
-        int room = value == null || !value.hasRemaining() ? 0 : value.remaining() + SPARE_BYTES;
-        long row = take(KEY_AT + key.length + room);
+        int capacity =
+                value == null || !value.hasRemaining()
+                        ? 0
+                        : value.remaining() + VALUE_HEADROOM_BYTES;
+        long row = allocate(KEY_OFFSET + key.length + capacity);
         byte[] chunk = chunk(row);
-        INTS.set(chunk, at(row), key.length);
-        INTS.set(chunk, at(row) + ROOM_AT, room);
-        System.arraycopy(key, 0, chunk, at(row) + KEY_AT, key.length);
+        INTS.set(chunk, offset(row), key.length);
+        INTS.set(chunk, offset(row) + CAPACITY_OFFSET, capacity);
+        System.arraycopy(key, 0, chunk, offset(row) + KEY_OFFSET, key.length);
         replace(row, value);
         return row;
     }
 
-    private long take(int length) {
-        int nextBytes = Math.clamp(bytes / PART, FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES);
+    private long allocate(int length) {
+        int nextChunkBytes = Math.clamp(bytes / GROWTH_DIVISOR, FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES);
         bytes += length;
-        if (length > nextBytes / PART) {
+        if (length > nextChunkBytes / GROWTH_DIVISOR) {
             return address(addChunk(length), 0);
         }
-        if (length > chunks[filling].length - used) {
-            filling = addChunk(nextBytes);
-            used = 0;
+        if (length > chunks[currentChunk].length - usedInChunk) {
+            currentChunk = addChunk(nextChunkBytes);
+            usedInChunk = 0;
         }
-        used += length;
-        return address(filling, used - length);
+        usedInChunk += length;
+        return address(currentChunk, usedInChunk - length);
     }
 
     private int addChunk(int length) {
-        byte[][] more = Arrays.copyOf(chunks, chunks.length + 1);
-        more[more.length - 1] = new byte[length];
-        chunks = more;
-        return more.length - 1;
+        byte[][] newChunks = Arrays.copyOf(chunks, chunks.length + 1);
+        newChunks[newChunks.length - 1] = new byte[length];
+        chunks = newChunks;
+        return newChunks.length - 1;
     }
 
-    private static long address(int chunk, int at) {
-        return (long) chunk << Integer.SIZE | at;
+    private static long address(int chunk, int offset) {
+        return (long) chunk << Integer.SIZE | offset;
     }
 
     private byte[] chunk(long row) {
         return chunks[(int) (row >>> Integer.SIZE)];
     }
 
-    private static int at(long row) {
+    private static int offset(long row) {
         return (int) row;
     }
 
     private static int keyEnd(byte[] chunk, long row) {
-        return at(row) + KEY_AT + (int) INTS.get(chunk, at(row));
+        return offset(row) + KEY_OFFSET + (int) INTS.get(chunk, offset(row));
     }
 
     /** Whether a row has room for another value. */
     boolean fits(long row, @Nullable ByteBuffer value) {
-        return value == null || value.remaining() <= (int) INTS.get(chunk(row), at(row) + ROOM_AT);
+        return value == null
+                || value.remaining() <= (int) INTS.get(chunk(row), offset(row) + CAPACITY_OFFSET);
     }
 
     /** Puts a copy of a value, which must fit, in the place of a row's own. */
@@ -124,7 +128,7 @@ final class RowArena {
             throw new IllegalArgumentException("the value would overwrite the next row");
         }
         byte[] chunk = chunk(row);
-        INTS.set(chunk, at(row) + LENGTH_AT, value == null ? REMOVED : value.remaining());
+        INTS.set(chunk, offset(row) + LENGTH_OFFSET, value == null ? REMOVED : value.remaining());
         if (value != null) {
             value.get(value.position(), chunk, keyEnd(chunk, row), value.remaining());
         }
@@ -133,21 +137,21 @@ final class RowArena {
     /** A row's value where it lies, or null if the row is removed. */
     @Nullable ByteBuffer value(long row) {
         byte[] chunk = chunk(row);
-        int length = (int) INTS.get(chunk, at(row) + LENGTH_AT);
+        int length = (int) INTS.get(chunk, offset(row) + LENGTH_OFFSET);
         return length == REMOVED ? null : ByteBuffer.wrap(chunk, keyEnd(chunk, row), length);
     }
 
     /** A copy of a row's key. */
     byte[] key(long row) {
         byte[] chunk = chunk(row);
-        return Arrays.copyOfRange(chunk, at(row) + KEY_AT, keyEnd(chunk, row));
+        return Arrays.copyOfRange(chunk, offset(row) + KEY_OFFSET, keyEnd(chunk, row));
     }
 
     /** Compares a row's key with another, as unsigned bytes. */
     int compare(long row, byte[] key) {
         byte[] chunk = chunk(row);
         return Arrays.compareUnsigned(
-                chunk, at(row) + KEY_AT, keyEnd(chunk, row), key, 0, key.length);
+                chunk, offset(row) + KEY_OFFSET, keyEnd(chunk, row), key, 0, key.length);
     }
 
     /** What all rows take. Asked by the thread that adds them. */

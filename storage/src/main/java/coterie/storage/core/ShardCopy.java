@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  */
 public final class ShardCopy {
 
-    static final int END = 255;
+    static final int END_MARKER = 255;
 
     private ShardCopy() {}
 
@@ -38,7 +38,7 @@ public final class ShardCopy {
     /** Writes all that an open view shows. */
     public static void write(SortedTables.View view, OutputStream stream) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
-        byte[] piece = new byte[8_192];
+        byte[] buffer = new byte[8_192];
         // A restored shard computes its trees from the records that it really has.
         for (ShardTable table : EnumSet.complementOf(EnumSet.of(ShardTable.TREES))) {
             try (SortedTables.Cursor cursor = view.cursor(table)) {
@@ -47,21 +47,22 @@ public final class ShardCopy {
                     ByteBuffer value = cursor.value();
                     out.writeByte(table.number());
                     out.writeShort(key.remaining());
-                    copy(key, piece, out);
+                    copy(key, buffer, out);
                     out.writeInt(value.remaining());
-                    copy(value, piece, out);
+                    copy(value, buffer, out);
                 }
             }
         }
-        out.writeByte(END);
+        out.writeByte(END_MARKER);
         out.flush();
     }
 
-    private static void copy(ByteBuffer from, byte[] piece, OutputStream out) throws IOException {
-        while (from.hasRemaining()) {
-            int length = Math.min(piece.length, from.remaining());
-            from.get(piece, 0, length);
-            out.write(piece, 0, length);
+    private static void copy(ByteBuffer source, byte[] buffer, OutputStream out)
+            throws IOException {
+        while (source.hasRemaining()) {
+            int length = Math.min(buffer.length, source.remaining());
+            source.get(buffer, 0, length);
+            out.write(buffer, 0, length);
         }
     }
 
@@ -69,53 +70,55 @@ public final class ShardCopy {
      * Fills empty tables. The shard will start under a new incarnation, and as one that may have
      * forgotten something.
      *
-     * @param isAlone whether the other replicas have gone on since. It then keeps no hint, which
-     *     may be older than a forgotten deletion, and no cell, since it has forgotten promises
+     * @param isSingleNodeRestore whether the other replicas have gone on since. It then keeps no
+     *     hint, which may be older than a forgotten deletion, and no cell, since it has forgotten
+     *     promises
      */
-    public static void read(InputStream stream, Target into, boolean isAlone) throws IOException {
-        CopiedRows in = new CopiedRows(stream);
-        Set<ShardTable> leftOut =
-                isAlone
+    public static void restore(InputStream stream, Target target, boolean isSingleNodeRestore)
+            throws IOException {
+        ShardCopyReader in = new ShardCopyReader(stream);
+        Set<ShardTable> skippedTables =
+                isSingleNodeRestore
                         ? EnumSet.of(
                                 ShardTable.HINTS,
                                 ShardTable.HINT_ORDER,
-                                ShardTable.CELLS,
-                                ShardTable.CELL_LISTING)
+                                ShardTable.REGISTERS,
+                                ShardTable.REGISTER_LISTING)
                         : EnumSet.noneOf(ShardTable.class);
         List<Row> rows = new ArrayList<>();
         long bytes = 0;
         try {
             while (in.next()) {
                 ShardTable table = in.table();
-                if (!leftOut.contains(table)) {
+                if (!skippedTables.contains(table)) {
                     byte[] value = in.value();
                     rows.add(
                             new Row(
                                     table,
                                     ByteBuffer.wrap(in.key()),
                                     table == ShardTable.SHARD
-                                            ? restored(ByteBuffer.wrap(value))
+                                            ? restoredState(ByteBuffer.wrap(value))
                                             : ByteBuffer.wrap(value)));
                     bytes += KeyCodec.MAX_BYTES + value.length;
                 }
                 if (bytes >= CommitLogReplay.MAX_BATCH_BYTES) {
-                    commit(rows, into);
+                    commit(rows, target);
                     bytes = 0;
                 }
             }
         } catch (MalformedException e) {
             throw new IOException(e.getMessage(), e);
         }
-        commit(rows, into);
+        commit(rows, target);
     }
 
-    /** Fails if {@link #read} would, without holding large values in memory. */
+    /** Fails if {@link #restore} would, without holding large values in memory. */
     public static void check(InputStream stream) throws IOException {
-        CopiedRows in = new CopiedRows(stream);
+        ShardCopyReader in = new ShardCopyReader(stream);
         try {
             while (in.next()) {
                 if (in.table() == ShardTable.SHARD) {
-                    var _ = restored(ByteBuffer.wrap(in.value()));
+                    var _ = restoredState(ByteBuffer.wrap(in.value()));
                 }
             }
         } catch (MalformedException e) {
@@ -123,21 +126,21 @@ public final class ShardCopy {
         }
     }
 
-    private static ByteBuffer restored(ByteBuffer state) throws MalformedException {
-        ShardState was = ShardState.decode(state);
+    private static ByteBuffer restoredState(ByteBuffer state) throws MalformedException {
+        ShardState savedState = ShardState.decode(state);
         return ByteBuffer.wrap(
                 new ShardState(
-                                was.incarnation(),
-                                was.sequence(),
+                                savedState.incarnation(),
+                                savedState.sequence(),
                                 false,
-                                was.commits(),
+                                savedState.commitNumber(),
                                 true,
-                                was.run())
+                                savedState.runId())
                         .encode());
     }
 
-    private static void commit(List<Row> rows, Target into) throws IOException {
-        into.commit(transaction ->
+    private static void commit(List<Row> rows, Target target) throws IOException {
+        target.commit(transaction ->
                 rows.forEach(row ->
                         Tables.put(
                                 transaction, row.table(), row.key().array(), row.value().array())));

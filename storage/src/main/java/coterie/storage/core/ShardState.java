@@ -11,24 +11,25 @@ import java.util.zip.CRC32C;
  *
  * @param incarnation the random id under which the shard issues dots
  * @param sequence the last dot's counter, 0 if none was issued
- * @param clean whether the shard shut down cleanly, so that no later commit can have been lost
- * @param commits the number of the commit that stored this state, from 1, which is also the number
- *     of its log entry
- * @param startedEmpty whether the shard was created empty, and may have lost all its data, without
- *     this having been acknowledged yet
- * @param run the random number that marks the log entries written since the last start
+ * @param isCleanShutdown whether the shard shut down cleanly, so that no later commit can have been
+ *     lost
+ * @param commitNumber the number of the commit that stored this state, from 1, which is also the
+ *     number of its log entry
+ * @param mayHaveLostData whether the shard was created empty, and may have lost all its data,
+ *     without this having been acknowledged yet
+ * @param runId the random number that marks the log entries written since the last start
  */
 public record ShardState(
         long incarnation,
         long sequence,
-        boolean clean,
-        long commits,
-        boolean startedEmpty,
-        long run) {
+        boolean isCleanShutdown,
+        long commitNumber,
+        boolean mayHaveLostData,
+        long runId) {
 
     private static final int FORMAT = 3;
     private static final int FORMAT_WITHOUT_COMMITS = 1;
-    private static final int FORMAT_WITHOUT_LOG = 2;
+    private static final int FORMAT_WITHOUT_RUN_ID = 2;
 
     /**
      * Layout: u8 format, u32 CRC-32C of all that follows, u64 incarnation, u64 sequence, u8 clean,
@@ -40,10 +41,10 @@ public record ShardState(
         out.u32(0);
         out.u64(incarnation);
         out.u64(sequence);
-        out.u8(clean ? 1 : 0);
-        out.u64(commits);
-        out.u8(startedEmpty ? 1 : 0);
-        out.u64(run);
+        out.u8(isCleanShutdown ? 1 : 0);
+        out.u64(commitNumber);
+        out.u8(mayHaveLostData ? 1 : 0);
+        out.u64(runId);
         byte[] bytes = out.toBytes();
         ByteBuffer.wrap(bytes).putInt(1, checksum(ByteBuffer.wrap(bytes)));
         return bytes;
@@ -60,20 +61,21 @@ public record ShardState(
         }
         long incarnation = in.u64();
         long sequence = in.u64();
-        boolean clean = in.u8() == 1;
-        boolean counts = format > FORMAT_WITHOUT_COMMITS;
-        long commits = counts ? in.u64() : 0;
-        boolean startedEmpty = counts && in.u8() == 1;
-        long run = format > FORMAT_WITHOUT_LOG ? in.u64() : 0;
+        boolean isCleanShutdown = in.u8() == 1;
+        boolean hasCommitNumber = format > FORMAT_WITHOUT_COMMITS;
+        long commitNumber = hasCommitNumber ? in.u64() : 0;
+        boolean mayHaveLostData = hasCommitNumber && in.u8() == 1;
+        long runId = format > FORMAT_WITHOUT_RUN_ID ? in.u64() : 0;
         if (in.remaining() > 0) {
             throw new MalformedException("the shard's state is too long for format " + format);
         }
-        return new ShardState(incarnation, sequence, clean, commits, startedEmpty, run);
+        return new ShardState(
+                incarnation, sequence, isCleanShutdown, commitNumber, mayHaveLostData, runId);
     }
 
     /** The same of a shard that may have forgotten what it held. */
-    ShardState asStartedEmpty() {
-        return new ShardState(incarnation, sequence, clean, commits, true, run);
+    ShardState withPossibleDataLoss() {
+        return new ShardState(incarnation, sequence, isCleanShutdown, commitNumber, true, runId);
     }
 
     private static int checksum(ByteBuffer bytes) {

@@ -21,36 +21,37 @@ import java.util.function.Consumer;
 final class ShardTrees {
 
     /** The most requests that are answered between two commits. */
-    static final int MAX_ANSWERS = 64;
+    static final int MAX_TASKS_PER_ITERATION = 64;
 
     private final Tables tables;
     private final Partitioner partitioner;
-    private final EngineRuntime host;
-    private final TreeUpdater upkeep;
+    private final EngineRuntime runtime;
+    private final TreeUpdater treeUpdater;
     private final TreeGrowth growth;
 
     /** False while the saved trees lack a change, so that the next checkpoint has to save all. */
-    private boolean isSaved;
+    private boolean isLastCheckpointSaved;
 
     ShardTrees(
             Tables tables,
             Partitioner partitioner,
-            TreeUpdater upkeep,
-            int leafRecords,
-            EngineRuntime host) {
-        this.growth = new TreeGrowth(tables, leafRecords);
+            TreeUpdater treeUpdater,
+            int recordsPerLeaf,
+            EngineRuntime runtime) {
+        this.growth = new TreeGrowth(tables, recordsPerLeaf);
         this.tables = tables;
         this.partitioner = partitioner;
-        this.upkeep = upkeep;
-        this.host = host;
+        this.treeUpdater = treeUpdater;
+        this.runtime = runtime;
     }
 
     /** The group is synced. */
-    void committed(WriteBatch group) {
-        tables.reports().drain(upkeep);
+    void onGroupSynced(WriteBatch group) {
+        tables.corruptionReports().drainTo(treeUpdater);
         for (WriteBatch.Entry entry : group.entries()) {
-            WriteBatch.Before before = entry.before();
-            upkeep.changed(entry.key(), before.counted(), before.damaged(), entry.record());
+            WriteBatch.RecordSummary before = entry.before();
+            treeUpdater.onRecordChanged(
+                    entry.key(), before.contribution(), before.isCorrupt(), entry.record());
         }
     }
 
@@ -60,51 +61,55 @@ final class ShardTrees {
      *
      * @param commit the number of the last commit
      */
-    void answer(UpdateQueue queue, long commit, WriteBuffers layers) {
-        boolean proceed = true;
-        for (int left = MAX_ANSWERS; proceed && left > 0; left--) {
-            TreeTask request = queue.request();
-            tables.reports().drain(upkeep);
-            switch (request) {
-                case null -> proceed = false;
-                case TreeTask.OfTree(var query, var listener) -> {
-                    TreeView view = view(query, commit, layers);
-                    host.post(() -> listener.accept(view));
+    void runQueuedTasks(UpdateQueue queue, long commit, WriteBuffers buffers) {
+        boolean shouldContinue = true;
+        for (int remainingTasks = MAX_TASKS_PER_ITERATION;
+                shouldContinue && remainingTasks > 0;
+                remainingTasks--) {
+            TreeTask task = queue.pollTreeTask();
+            tables.corruptionReports().drainTo(treeUpdater);
+            switch (task) {
+                case null -> shouldContinue = false;
+                case TreeTask.QueryTask(var query, var listener) -> {
+                    TreeView view = view(query, commit, buffers);
+                    runtime.post(() -> listener.accept(view));
                 }
-                case TreeTask.OfRehash(var rehash, var listener) -> {
-                    Rehash.Step step = rehash(rehash, layers);
-                    host.post(() -> listener.accept(step));
-                    proceed = false;
+                case TreeTask.RehashTask(var rehash, var listener) -> {
+                    Rehash.StepResult step = rehash(rehash, buffers);
+                    runtime.post(() -> listener.accept(step));
+                    shouldContinue = false;
                 }
             }
         }
     }
 
-    private TreeView view(TreeQuery query, long commit, WriteBuffers layers) {
-        TreeView view = upkeep.view(query, commit);
-        TreeShape shape = upkeep.shape(query.partition());
+    private TreeView view(TreeQuery query, long commit, WriteBuffers buffers) {
+        TreeView view = treeUpdater.view(query, commit);
+        TreeShape shape = treeUpdater.shape(query.partition());
         return query.level() == 0
-                        && !growth.wanted(query.partition(), shape, layers.records()).equals(shape)
-                ? view.outgrown()
+                        && !growth.targetShape(query.partition(), shape, buffers.recordCount())
+                                .equals(shape)
+                ? view.withNeedsSplit()
                 : view;
     }
 
-    private Rehash.Step rehash(Rehash rehash, WriteBuffers layers) {
-        TreeShape shape = upkeep.shape(rehash.partition());
+    private Rehash.StepResult rehash(Rehash rehash, WriteBuffers buffers) {
+        TreeShape shape = treeUpdater.shape(rehash.partition());
         if (rehash.leaves().withSplits(shape.splits()).equals(shape.allLeaves())) {
-            TreeShape wanted = growth.wanted(rehash.partition(), shape, layers.records());
-            if (!wanted.equals(shape)) {
-                upkeep.reshape(rehash.partition(), wanted);
+            TreeShape targetShape =
+                    growth.targetShape(rehash.partition(), shape, buffers.recordCount());
+            if (!targetShape.equals(shape)) {
+                treeUpdater.reshape(rehash.partition(), targetShape);
             }
         }
-        return upkeep.rehash(rehash, scan -> read(scan, layers.synced()));
+        return treeUpdater.rehash(rehash, scan -> read(scan, buffers.syncedOverlays()));
     }
 
     /** Nobody is left to answer: whoever waits is told so. */
-    void reject(UpdateQueue queue) {
-        for (TreeTask left = queue.request(); left != null; left = queue.request()) {
-            Consumer<?> listener = left.listener();
-            host.post(() -> listener.accept(null));
+    void rejectQueuedTasks(UpdateQueue queue) {
+        for (TreeTask task = queue.pollTreeTask(); task != null; task = queue.pollTreeTask()) {
+            Consumer<?> listener = task.listener();
+            runtime.post(() -> listener.accept(null));
         }
     }
 
@@ -114,42 +119,44 @@ final class ShardTrees {
      * @param state as of the last commit
      */
     TreeCheckpoint checkpoint(ShardState state) {
-        tables.reports().drain(upkeep);
-        List<PartitionId> changed = upkeep.takeChanged();
-        List<PartitionId> unsaved = isSaved ? changed : partitioner.all();
-        isSaved = false;
-        return TreeCheckpoint.of(upkeep, unsaved, state);
+        tables.corruptionReports().drainTo(treeUpdater);
+        List<PartitionId> changed = treeUpdater.takeChangedPartitions();
+        List<PartitionId> unsaved = isLastCheckpointSaved ? changed : partitioner.all();
+        isLastCheckpointSaved = false;
+        return TreeCheckpoint.of(treeUpdater, unsaved, state);
     }
 
     /** The last checkpoint is in the tables. */
-    void saved() {
-        isSaved = true;
+    void onCheckpointSaved() {
+        isLastCheckpointSaved = true;
     }
 
     /** The first commit after a start. The trees are left out if there is no room for them. */
-    void begin(ShardState state) throws IOException {
+    void commitAtStartup(ShardState state) throws IOException {
         try {
             tables.replaceTrees(state, checkpoint(state)::save);
-            saved();
+            onCheckpointSaved();
         } catch (IOException e) {
-            host.log().log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
+            runtime.logger()
+                    .log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
             tables.replaceTrees(state, _ -> {});
         }
     }
 
     /** The last commit of a clean shutdown, likewise. */
-    void end(ShardState state) throws IOException {
-        isSaved = false;
+    void commitAtShutdown(ShardState state) throws IOException {
+        isLastCheckpointSaved = false;
         try {
             tables.replaceTrees(state, checkpoint(state)::saveAtShutdown);
         } catch (IOException e) {
-            host.log().log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
+            runtime.logger()
+                    .log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
             tables.replaceTrees(state, _ -> {});
         }
     }
 
     private Page<Scan.Entry, Key> read(Scan scan, OverlayStack synced) {
-        try (ReadView view = tables.writing().renew()) {
+        try (ReadView view = tables.writerView().open()) {
             return new PageReader(synced, view).records(scan);
         }
     }

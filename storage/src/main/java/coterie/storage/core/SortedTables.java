@@ -66,7 +66,7 @@ public interface SortedTables extends AutoCloseable {
     interface Transaction {
 
         /** Puts a row there, or in the place of one, with the bytes from there on as its value. */
-        void put(ShardTable table, byte[] key, byte[] bytes, int from, int length);
+        void put(ShardTable table, byte[] key, byte[] bytes, int offset, int length);
 
         void remove(ShardTable table, byte[] key);
 
@@ -85,7 +85,7 @@ public interface SortedTables extends AutoCloseable {
     void commit(Consumer<Transaction> changes) throws IOException;
 
     /** How the tables are filled, as a reader sees it that has not opened its view. */
-    TableUsage fill(Reader reader);
+    TableUsage usage(Reader reader);
 
     /** Where the last page ends, see {@link TableUsage}. Quickly answered; the writer asks. */
     long endBytes();

@@ -15,26 +15,27 @@ import java.time.Duration;
  *     of one interval and of the commit that ends it
  * @param reserveBytes the space per shard that is reserved for deletes when the disk or the map is
  *     full
- * @param map the size of each shard's memory map
+ * @param mapSize the size of each shard's memory map
  * @param queue the limits of each writer's queue
- * @param hintBytes the maximum size of the hints for one target, divided evenly among the shards
- * @param overlayBytes the bytes of logged records that each shard buffers in memory before flushing
- *     them to the tables; the same amount again may be in a flush
- * @param keptIdle the maximum number of idle entries that a record's context keeps permanently; see
- *     {@link coterie.storage.Purge}
- * @param leafRecords the mean number of records above which the leaves of a Merkle tree are split
+ * @param maxHintBytes the maximum size of the hints for one target, divided evenly among the shards
+ * @param memtableBytes the bytes of logged records that each shard buffers in memory before
+ *     flushing them to the tables; the same amount again may be in a flush
+ * @param maxPrunableEntries the maximum number of idle entries that a record's context keeps
+ *     permanently; see {@link coterie.storage.Purge}
+ * @param recordsPerLeaf the mean number of records above which the leaves of a Merkle tree are
+ *     split
  */
 public record StorageSettings(
         int shards,
         Durability durability,
         Duration syncInterval,
         long reserveBytes,
-        MapSize map,
+        MapSize mapSize,
         QueueBounds queue,
-        long hintBytes,
-        long overlayBytes,
-        int keptIdle,
-        int leafRecords) {
+        long maxHintBytes,
+        long memtableBytes,
+        int maxPrunableEntries,
+        int recordsPerLeaf) {
 
     private static final long MIB = 1L << 20;
 
@@ -46,11 +47,11 @@ public record StorageSettings(
      */
     public StorageSettings {
         new ShardMap(shards);
-        atLeast("storage.sync-interval in milliseconds", 1, syncInterval.toMillis());
-        atLeast("storage.reserve", 0, reserveBytes);
-        atLeast("hints.max-bytes", 0, hintBytes);
-        atLeast("the overlay's bytes", 1, overlayBytes);
-        atLeast("the records of a leaf", 1, leafRecords);
+        requireAtLeast("storage.sync-interval in milliseconds", 1, syncInterval.toMillis());
+        requireAtLeast("storage.reserve", 0, reserveBytes);
+        requireAtLeast("hints.max-bytes", 0, maxHintBytes);
+        requireAtLeast("the overlay's bytes", 1, memtableBytes);
+        requireAtLeast("the records of a leaf", 1, recordsPerLeaf);
     }
 
     /**
@@ -65,8 +66,8 @@ public record StorageSettings(
          * @throws IllegalArgumentException naming the size that is out of range
          */
         public MapSize {
-            atLeast("the initial map size", MIB, initialBytes);
-            atLeast("the greatest map size", initialBytes, maxBytes);
+            requireAtLeast("the initial map size", MIB, initialBytes);
+            requireAtLeast("the greatest map size", initialBytes, maxBytes);
         }
     }
 
@@ -82,15 +83,15 @@ public record StorageSettings(
          * @throws IllegalArgumentException naming the bound that is out of range
          */
         public QueueBounds {
-            atLeast("the queue's updates", 1, updates);
-            atLeast("the queue's bytes", 1, bytes);
+            requireAtLeast("the queue's updates", 1, updates);
+            requireAtLeast("the queue's bytes", 1, bytes);
         }
     }
 
-    private static void atLeast(String name, long least, long value) {
-        if (value < least) {
+    private static void requireAtLeast(String name, long min, long value) {
+        if (value < min) {
             throw new IllegalArgumentException(
-                    name + " must be at least " + least + ", but is " + value);
+                    name + " must be at least " + min + ", but is " + value);
         }
     }
 
@@ -105,89 +106,90 @@ public record StorageSettings(
                 new QueueBounds(16_384, 64 * MIB),
                 1024 * MIB,
                 16 * MIB,
-                Purge.KEPT_IDLE,
+                Purge.MAX_RETAINED_PRUNABLE_ENTRIES,
                 1_024);
     }
 
     /** The same with another durability. */
-    public StorageSettings withDurability(Durability other, Duration interval) {
+    public StorageSettings withDurability(Durability newDurability, Duration interval) {
         return new StorageSettings(
                 shards,
-                other,
+                newDurability,
                 interval,
                 reserveBytes,
-                map,
+                mapSize,
                 queue,
-                hintBytes,
-                overlayBytes,
-                keptIdle,
-                leafRecords);
+                maxHintBytes,
+                memtableBytes,
+                maxPrunableEntries,
+                recordsPerLeaf);
     }
 
     /** The same with another reserve for each shard. */
     public StorageSettings withReserveBytes(long bytes) {
-        return with(bytes, map, queue, hintBytes, overlayBytes, keptIdle);
+        return with(bytes, mapSize, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
     /** The same with another size of the map of each shard. */
-    public StorageSettings withMap(long initialBytes, long maxBytes) {
-        MapSize other = new MapSize(initialBytes, maxBytes);
-        return with(reserveBytes, other, queue, hintBytes, overlayBytes, keptIdle);
+    public StorageSettings withMapSize(long initialBytes, long maxBytes) {
+        MapSize newMap = new MapSize(initialBytes, maxBytes);
+        return with(reserveBytes, newMap, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
     /** The same with other bounds of the writer's queue of each shard. */
     public StorageSettings withQueue(int updates, long bytes) {
-        QueueBounds other = new QueueBounds(updates, bytes);
-        return with(reserveBytes, map, other, hintBytes, overlayBytes, keptIdle);
+        QueueBounds newQueue = new QueueBounds(updates, bytes);
+        return with(
+                reserveBytes, mapSize, newQueue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
     /** The same with another bound for the hints of a target. */
-    public StorageSettings withHintBytes(long bytes) {
-        return with(reserveBytes, map, queue, bytes, overlayBytes, keptIdle);
+    public StorageSettings withMaxHintBytes(long bytes) {
+        return with(reserveBytes, mapSize, queue, bytes, memtableBytes, maxPrunableEntries);
     }
 
     /** The same with another bound for what gathers before it goes into the tables. */
-    public StorageSettings withOverlayBytes(long bytes) {
-        return with(reserveBytes, map, queue, hintBytes, bytes, keptIdle);
+    public StorageSettings withMemtableBytes(long bytes) {
+        return with(reserveBytes, mapSize, queue, maxHintBytes, bytes, maxPrunableEntries);
     }
 
     /** The same with other contexts. */
-    public StorageSettings withKeptIdle(int entries) {
-        return with(reserveBytes, map, queue, hintBytes, overlayBytes, entries);
+    public StorageSettings withMaxPrunableEntries(int entries) {
+        return with(reserveBytes, mapSize, queue, maxHintBytes, memtableBytes, entries);
     }
 
     /** The same with another size of Merkle tree leaves. */
-    public StorageSettings withLeafRecords(int records) {
+    public StorageSettings withRecordsPerLeaf(int records) {
         return new StorageSettings(
                 shards,
                 durability,
                 syncInterval,
                 reserveBytes,
-                map,
+                mapSize,
                 queue,
-                hintBytes,
-                overlayBytes,
-                keptIdle,
+                maxHintBytes,
+                memtableBytes,
+                maxPrunableEntries,
                 records);
     }
 
     private StorageSettings with(
-            long ofReserve,
-            MapSize ofMap,
-            QueueBounds ofQueue,
-            long ofHints,
-            long ofLayer,
-            int idle) {
+            long newReserveBytes,
+            MapSize newMap,
+            QueueBounds newQueue,
+            long newHintBytes,
+            long newMemtableBytes,
+            int newMaxPrunableEntries) {
         return new StorageSettings(
                 shards,
                 durability,
                 syncInterval,
-                ofReserve,
-                ofMap,
-                ofQueue,
-                ofHints,
-                ofLayer,
-                idle,
-                leafRecords);
+                newReserveBytes,
+                newMap,
+                newQueue,
+                newHintBytes,
+                newMemtableBytes,
+                newMaxPrunableEntries,
+                recordsPerLeaf);
     }
 }

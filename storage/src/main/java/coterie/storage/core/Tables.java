@@ -22,46 +22,46 @@ public final class Tables {
 
     private static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
-    public static final byte[] UNFINISHED_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
+    public static final byte[] PARTIAL_FLUSH_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
 
-    private final SortedTables sorted;
+    private final SortedTables store;
     private final System.Logger log;
-    private final ReadView inline;
-    private final ReadView background;
-    private final ReadView writing;
-    private final LongAdder damaged = new LongAdder();
-    private final CorruptionReports reports = new CorruptionReports();
+    private final ReadView pointReadView;
+    private final ReadView scanView;
+    private final ReadView writerView;
+    private final LongAdder corruptionCount = new LongAdder();
+    private final CorruptionReports corruptionReports = new CorruptionReports();
 
-    Tables(SortedTables sorted, System.Logger log) {
-        this.sorted = sorted;
+    Tables(SortedTables store, System.Logger log) {
+        this.store = store;
         this.log = log;
-        inline = new ReadView(this, sorted.view(Reader.MAILBOX));
-        background = new ReadView(this, sorted.view(Reader.BACKGROUND));
-        writing = new ReadView(this, sorted.view(Reader.WRITER));
+        pointReadView = new ReadView(this, store.view(Reader.MAILBOX));
+        scanView = new ReadView(this, store.view(Reader.BACKGROUND));
+        writerView = new ReadView(this, store.view(Reader.WRITER));
     }
 
     /** For reads of single keys. */
-    ReadView inline() {
-        return inline;
+    ReadView pointReadView() {
+        return pointReadView;
     }
 
     /** For scans and listings. */
-    ReadView background() {
-        return background;
+    ReadView scanView() {
+        return scanView;
     }
 
     /** For the writer. */
-    ReadView writing() {
-        return writing;
+    ReadView writerView() {
+        return writerView;
     }
 
     /** The stored state, or null if there is none or it is damaged. */
     @Nullable ShardState readState() {
-        try (ReadView view = writing.renew()) {
+        try (ReadView view = writerView.open()) {
             ByteBuffer bytes = view.get(ShardTable.SHARD, STATE_KEY);
             return bytes == null ? null : ShardState.decode(bytes);
         } catch (MalformedException _) {
-            damaged.increment();
+            corruptionCount.increment();
             return null;
         }
     }
@@ -69,7 +69,7 @@ public final class Tables {
     /** The rows of the trees, as they were last saved. */
     SortedMap<byte[], ByteBuffer> readTrees() {
         SortedMap<byte[], ByteBuffer> rows = new TreeMap<>(Arrays::compareUnsigned);
-        try (ReadView view = writing.renew()) {
+        try (ReadView view = writerView.open()) {
             view.walk(
                     ShardTable.TREES,
                     new byte[] {0},
@@ -90,13 +90,13 @@ public final class Tables {
                 state,
                 transaction -> {
                     transaction.clear(ShardTable.TREES);
-                    transaction.remove(ShardTable.SHARD, UNFINISHED_KEY);
+                    transaction.remove(ShardTable.SHARD, PARTIAL_FLUSH_KEY);
                     trees.accept(transaction);
                 });
     }
 
     void commitTrees(TreeCheckpoint checkpoint) throws IOException {
-        sorted.commit(checkpoint::save);
+        store.commit(checkpoint::save);
     }
 
     /** Stores the last rows of a batch, and the state. */
@@ -105,7 +105,7 @@ public final class Tables {
                 state,
                 transaction -> {
                     rows.accept(transaction);
-                    transaction.remove(ShardTable.SHARD, UNFINISHED_KEY);
+                    transaction.remove(ShardTable.SHARD, PARTIAL_FLUSH_KEY);
                 });
     }
 
@@ -113,21 +113,21 @@ public final class Tables {
      * Stores some rows of the groups up to this one, and notes that a start must find all of those
      * in the log.
      */
-    void commitPiece(Consumer<Transaction> rows, long group) throws IOException {
-        sorted.commit(transaction -> {
+    void commitChunk(Consumer<Transaction> rows, long lastCommit) throws IOException {
+        store.commit(transaction -> {
             rows.accept(transaction);
             put(
                     transaction,
                     ShardTable.SHARD,
-                    UNFINISHED_KEY,
-                    ByteBuffer.allocate(Long.BYTES).putLong(group).array());
+                    PARTIAL_FLUSH_KEY,
+                    ByteBuffer.allocate(Long.BYTES).putLong(lastCommit).array());
         });
     }
 
     /** The last group of which they may hold a part without the rest, or 0. */
-    long readUnfinished() {
-        try (ReadView view = writing.renew()) {
-            ByteBuffer bytes = view.get(ShardTable.SHARD, UNFINISHED_KEY);
+    long readPartialFlushCommit() {
+        try (ReadView view = writerView.open()) {
+            ByteBuffer bytes = view.get(ShardTable.SHARD, PARTIAL_FLUSH_KEY);
             return bytes == null || bytes.remaining() < Long.BYTES
                     ? 0
                     : bytes.getLong(bytes.position());
@@ -140,7 +140,7 @@ public final class Tables {
     }
 
     private void write(ShardState state, Consumer<Transaction> changes) throws IOException {
-        sorted.commit(transaction -> {
+        store.commit(transaction -> {
             changes.accept(transaction);
             put(transaction, ShardTable.SHARD, STATE_KEY, state.encode());
         });
@@ -155,38 +155,38 @@ public final class Tables {
         }
     }
 
-    /** How they are filled, see {@link SortedTables#fill}. */
-    TableUsage fill(Reader reader) {
-        return sorted.fill(reader);
+    /** How they are filled, see {@link SortedTables#usage}. */
+    TableUsage usage(Reader reader) {
+        return store.usage(reader);
     }
 
     /** See {@link SortedTables#endBytes}. */
     long endBytes() {
-        return sorted.endBytes();
+        return store.endBytes();
     }
 
     /** See {@link SortedTables#mapBytes}. */
     long mapBytes() {
-        return sorted.mapBytes();
+        return store.mapBytes();
     }
 
     /** The keys of records with a wrong checksum, for the trees to know. */
-    CorruptionReports reports() {
-        return reports;
+    CorruptionReports corruptionReports() {
+        return corruptionReports;
     }
 
     /** Records found with a wrong checksum, each as often as it was met. */
-    LongAdder damaged() {
-        return damaged;
+    LongAdder corruptionCount() {
+        return corruptionCount;
     }
 
     /**
      * A row of another table cannot be read. Of a damaged cell whoever reads it is told, as often
      * as it is read.
      */
-    void damaged(ShardTable table, MalformedException cause) {
-        damaged.increment();
-        if (table == ShardTable.CELLS || table == ShardTable.RECORDS) {
+    void reportCorruption(ShardTable table, MalformedException cause) {
+        corruptionCount.increment();
+        if (table == ShardTable.REGISTERS || table == ShardTable.RECORDS) {
             return;
         }
         log.log(

@@ -4,10 +4,10 @@ import coterie.ring.PartitionId;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.codec.CellCodec;
+import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.merkle.TreeImage;
+import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -24,44 +24,44 @@ import org.jspecify.annotations.Nullable;
  * update the trees from the log. A checkpoint that could not be saved needs no clean-up: once the
  * tables are ahead of the previous one, that is not used.
  */
-record TreeCheckpoint(Mark mark, SortedMap<PartitionId, TreeImage> images) {
+record TreeCheckpoint(CommitMarker marker, SortedMap<PartitionId, TreeSnapshot> images) {
 
     /**
      * Fits one page. LMDB would extend its file for a longer row unless free pages were adjacent.
      */
-    private static final int PIECE_BYTES = 4_064;
+    private static final int CHUNK_BYTES = 4_064;
 
     /** No partition has this number. */
-    static final byte[] MARK_KEY = {-1, -1};
+    static final byte[] MARKER_KEY = {-1, -1};
 
     /** The commit as of which all saved trees are valid, and the run of the shard that made it. */
-    record Mark(long run, long commit) {
+    record CommitMarker(long runId, long commit) {
 
         /** Null if the row is missing or corrupt. */
-        static @Nullable Mark decode(@Nullable ByteBuffer row) {
+        static @Nullable CommitMarker decode(@Nullable ByteBuffer row) {
             try {
-                Input in = row == null ? null : new Input(CellCodec.decode(row));
-                return in == null ? null : new Mark(in.u64(), in.u64());
+                Input in = row == null ? null : new Input(RegisterRowCodec.decode(row));
+                return in == null ? null : new CommitMarker(in.u64(), in.u64());
             } catch (MalformedException _) {
                 return null;
             }
         }
 
         byte[] encode() {
-            return CellCodec.encode(
-                    ByteBuffer.allocate(2 * Long.BYTES).putLong(run).putLong(commit).array());
+            return RegisterRowCodec.encode(
+                    ByteBuffer.allocate(2 * Long.BYTES).putLong(runId).putLong(commit).array());
         }
     }
 
     static TreeCheckpoint of(TreeUpdater trees, List<PartitionId> partitions, ShardState state) {
-        SortedMap<PartitionId, TreeImage> images = new TreeMap<>();
+        SortedMap<PartitionId, TreeSnapshot> images = new TreeMap<>();
         partitions.forEach(partition -> images.put(partition, trees.image(partition)));
-        return new TreeCheckpoint(new Mark(state.run(), state.commits()), images);
+        return new TreeCheckpoint(new CommitMarker(state.runId(), state.commitNumber()), images);
     }
 
     void save(Transaction transaction) {
-        saveTrees(transaction, PIECE_BYTES);
-        Tables.put(transaction, ShardTable.TREES, MARK_KEY, mark.encode());
+        saveTrees(transaction, CHUNK_BYTES);
+        Tables.put(transaction, ShardTable.TREES, MARKER_KEY, marker.encode());
     }
 
     /** In one row each and without the mark, as released versions expect them. */
@@ -70,41 +70,41 @@ record TreeCheckpoint(Mark mark, SortedMap<PartitionId, TreeImage> images) {
     }
 
     /** The last piece is shorter than the others, so that leftovers of longer trees are ignored. */
-    private void saveTrees(Transaction transaction, int pieceBytes) {
+    private void saveTrees(Transaction transaction, int chunkBytes) {
         Output row = new Output();
         images.forEach((partition, image) -> {
             row.clear();
-            TreeCodec.encode(row, new TreeCodec.Dated(mark.commit(), image));
-            for (int piece = 0; piece <= row.size() / pieceBytes; piece++) {
-                int from = piece * pieceBytes;
+            TreeCodec.encode(row, new TreeCodec.TreesAtCommit(marker.commit(), image));
+            for (int chunk = 0; chunk <= row.size() / chunkBytes; chunk++) {
+                int from = chunk * chunkBytes;
                 transaction.put(
                         ShardTable.TREES,
-                        key(partition, piece),
+                        key(partition, chunk),
                         row.array(),
                         from,
-                        Math.min(pieceBytes, row.size() - from));
+                        Math.min(chunkBytes, row.size() - from));
             }
         });
     }
 
     /** Joins the saved pieces of a partition's trees. The result is empty if there are none. */
-    static ByteBuffer join(SortedMap<byte[], ByteBuffer> rows, PartitionId partition) {
+    static ByteBuffer joinChunks(SortedMap<byte[], ByteBuffer> rows, PartitionId partition) {
         Output joined = new Output();
         ByteBuffer row = rows.get(key(partition, 0));
-        for (int piece = 1; row != null; piece++) {
+        for (int chunk = 1; row != null; chunk++) {
             byte[] bytes = new byte[row.remaining()];
             row.get(row.position(), bytes);
             joined.bytes(bytes);
-            row = row.remaining() == PIECE_BYTES ? rows.get(key(partition, piece)) : null;
+            row = row.remaining() == CHUNK_BYTES ? rows.get(key(partition, chunk)) : null;
         }
         return ByteBuffer.wrap(joined.array(), 0, joined.size());
     }
 
-    private static byte[] key(PartitionId partition, int piece) {
+    private static byte[] key(PartitionId partition, int chunk) {
         Output key = new Output(Short.BYTES + Integer.BYTES);
         key.u16(partition.value());
-        if (piece > 0) {
-            key.u32(piece);
+        if (chunk > 0) {
+            key.u32(chunk);
         }
         return key.toBytes();
     }

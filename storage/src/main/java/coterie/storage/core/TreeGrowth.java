@@ -13,46 +13,47 @@ import java.nio.ByteBuffer;
  *
  * <p>It reads only the tables, because writes would wait while the memtable is sorted.
  *
- * @param leafRecords the mean number of records above which leaves are split
+ * @param recordsPerLeaf the mean number of records above which leaves are split
  */
-record TreeGrowth(Tables tables, int leafRecords) {
+record TreeGrowth(Tables tables, int recordsPerLeaf) {
 
     /** Gives a standard error of an eighth. */
     private static final int SAMPLES = 64;
 
     /** The current shape, or a deeper one. Only the writer calls it. */
-    TreeShape wanted(PartitionId partition, TreeShape current, long shardRecords) {
+    TreeShape targetShape(PartitionId partition, TreeShape current, long shardRecords) {
         // The shard's size also limits the estimate, because clients can aim keys at the sample.
-        long mostLeaves = shardRecords / leafRecords;
-        if (mostLeaves <= current.leaves()) {
+        long maxLeaves = shardRecords / recordsPerLeaf;
+        if (maxLeaves <= current.leafCount()) {
             return current;
         }
-        try (ReadView view = tables.writing().renew()) {
+        try (ReadView view = tables.writerView().open()) {
             long hashes = estimateHashes(view, partition, current.partitioner().range(partition));
-            return current.withLeaves(
-                    Math.clamp(hashes / leafRecords, current.leaves(), mostLeaves));
+            return current.withMinLeaves(
+                    Math.clamp(hashes / recordsPerLeaf, current.leafCount(), maxLeaves));
         }
     }
 
-    private static long estimateHashes(ReadView rows, PartitionId partition, HashRange range) {
+    private static long estimateHashes(ReadView view, PartitionId partition, HashRange range) {
         long hash = range.first();
         for (int found = 0; found < SAMPLES; found++) {
-            hash = nextHash(rows, partition, hash + 1, range.last());
+            hash = nextHash(view, partition, hash + 1, range.last());
             if (hash == range.last()) {
                 return found;
             }
         }
         // Halved, because the differences are unsigned.
-        double share =
+        double sampledFraction =
                 (double) ((hash - range.first()) >>> 1)
                         / (double) ((range.last() - range.first()) >>> 1);
-        return (long) (SAMPLES / share);
+        return (long) (SAMPLES / sampledFraction);
     }
 
-    private static long nextHash(ReadView rows, PartitionId partition, long from, long ifNone) {
-        long[] next = {ifNone};
+    private static long nextHash(
+            ReadView view, PartitionId partition, long from, long defaultHash) {
+        long[] next = {defaultHash};
         ByteBuffer start = ByteBuffer.allocate(Short.BYTES + Long.BYTES);
-        rows.walk(
+        view.walk(
                 ShardTable.RECORDS,
                 start.putShort((short) partition.value()).putLong(from).array(),
                 (key, _) -> {

@@ -8,9 +8,9 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.SortedTables.Reader;
-import coterie.storage.core.TreeCheckpoint.Mark;
-import coterie.storage.core.WriteBatch.Before;
-import coterie.storage.log.Tail;
+import coterie.storage.core.TreeCheckpoint.CommitMarker;
+import coterie.storage.core.WriteBatch.RecordSummary;
+import coterie.storage.log.LogTail;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,35 +42,36 @@ final class TreeRecovery {
 
     /** The trees of the recovered tables. Those that could not be restored are not trusted. */
     TreeUpdater trees() {
-        boolean isEmpty = tables.fill(Reader.WRITER).records() == 0;
+        boolean isEmpty = tables.usage(Reader.WRITER).records() == 0;
         return trees == null || isEmpty ? new TreeUpdater(partitioner, isEmpty) : trees;
     }
 
-    void afterShutdown(ShardState stored) {
-        trees = load(tables.readTrees(), commit -> commit == stored.commits());
+    void recoverAfterShutdown(ShardState storedState) {
+        trees = load(tables.readTrees(), commit -> commit == storedState.commitNumber());
     }
 
     /** To be called before any entry of the log is replayed into the tables. */
-    void afterCrash(ShardState stored, Tail tail) throws IOException {
+    void recoverAfterCrash(ShardState storedState, LogTail tail) throws IOException {
         SortedMap<byte[], ByteBuffer> rows = tables.readTrees();
-        Mark mark = Mark.decode(rows.get(TreeCheckpoint.MARK_KEY));
-        if (mark == null
-                || mark.run() != stored.run()
-                || mark.commit() < Math.max(stored.commits(), tables.readUnfinished())
-                || tail.isDamaged()) {
+        CommitMarker marker = CommitMarker.decode(rows.get(TreeCheckpoint.MARKER_KEY));
+        if (marker == null
+                || marker.runId() != storedState.runId()
+                || marker.commit()
+                        < Math.max(storedState.commitNumber(), tables.readPartialFlushCommit())
+                || tail.hasGap()) {
             return;
         }
-        TreeUpdater loaded = load(rows, commit -> commit <= mark.commit());
-        ShardState last;
+        TreeUpdater loaded = load(rows, commit -> commit <= marker.commit());
+        ShardState lastState;
         try {
-            last = follow(loaded, mark.commit(), stored, tail);
+            lastState = applyLogEntries(loaded, marker.commit(), storedState, tail);
         } catch (MalformedException _) {
             return; // the replay reports it
         }
-        if (last.commits() > mark.commit()) {
-            save(TreeCheckpoint.of(loaded, loaded.takeChanged(), last));
+        if (lastState.commitNumber() > marker.commit()) {
+            save(TreeCheckpoint.of(loaded, loaded.takeChangedPartitions(), lastState));
         }
-        trees = last.commits() >= mark.commit() ? loaded : null;
+        trees = lastState.commitNumber() >= marker.commit() ? loaded : null;
     }
 
     /** The replay has found the log incomplete. */
@@ -81,12 +82,12 @@ final class TreeRecovery {
     private TreeUpdater load(SortedMap<byte[], ByteBuffer> rows, LongPredicate isCurrent) {
         TreeUpdater loaded = new TreeUpdater(partitioner, false);
         for (PartitionId partition : partitioner.all()) {
-            ByteBuffer row = TreeCheckpoint.join(rows, partition);
+            ByteBuffer row = TreeCheckpoint.joinChunks(rows, partition);
             if (!row.hasRemaining()) {
                 continue;
             }
             try {
-                TreeCodec.Dated saved = TreeCodec.decode(row);
+                TreeCodec.TreesAtCommit saved = TreeCodec.decode(row);
                 if (!isCurrent.test(saved.commit()) || !loaded.restore(partition, saved.image())) {
                     throw new MalformedException("trees of another commit or another shape");
                 }
@@ -98,17 +99,19 @@ final class TreeRecovery {
     }
 
     /** Applies the entries after the checkpoint, and returns the state after the last entry. */
-    private ShardState follow(TreeUpdater updated, long checkpoint, ShardState stored, Tail tail)
+    private ShardState applyLogEntries(
+            TreeUpdater treeUpdater, long checkpointCommit, ShardState storedState, LogTail tail)
             throws IOException, MalformedException {
-        Map<Key, Before> logged = new HashMap<>();
-        ShardState last = stored;
-        try (ReadView view = tables.writing().renew()) {
-            for (long number : tail.numbers()) {
+        Map<Key, RecordSummary> latestByKey = new HashMap<>();
+        ShardState lastState = storedState;
+        try (ReadView view = tables.writerView().open()) {
+            for (long number : tail.entryNumbers()) {
                 List<Map.Entry<byte[], @Nullable ByteBuffer>> records = new ArrayList<>();
-                last =
+                lastState =
                         LogEntry.decode(
                                 tail.read(number),
-                                (_, delta) -> delta.outline(), // digests do not cover values
+                                (_, delta) ->
+                                        delta.partialSiblings(), // digests do not cover values
                                 (table, key, value) -> {
                                     if (table == ShardTable.RECORDS) {
                                         records.add(new SimpleEntry<>(key, value));
@@ -117,24 +120,28 @@ final class TreeRecovery {
                 for (Map.Entry<byte[], @Nullable ByteBuffer> record : records) {
                     Key key = ReadView.keyOf(record.getKey());
                     ByteBuffer row = record.getValue();
-                    Before after =
-                            Before.of(
+                    RecordSummary after =
+                            RecordSummary.of(
                                     key,
                                     row == null
                                             ? RecordLookup.Missing.MISSING
                                             : new RecordLookup.Found(RecordCodec.decode(row)));
-                    Before before = logged.put(key, after);
-                    if (number > checkpoint) {
+                    RecordSummary before = latestByKey.put(key, after);
+                    if (number > checkpointCommit) {
                         before =
                                 before == null
-                                        ? Before.of(key, view.record(record.getKey()))
+                                        ? RecordSummary.of(key, view.record(record.getKey()))
                                         : before;
-                        updated.replaced(key, before.counted(), before.damaged(), after.counted());
+                        treeUpdater.replaceContribution(
+                                key,
+                                before.contribution(),
+                                before.isCorrupt(),
+                                after.contribution());
                     }
                 }
             }
         }
-        return last;
+        return lastState;
     }
 
     /** Keeps the trees valid if the replay is cut short by another crash. */

@@ -7,15 +7,15 @@ import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
-import coterie.storage.merkle.Forest;
-import coterie.storage.merkle.LeafRange;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
+import coterie.storage.merkle.MerkleForest;
 import coterie.storage.merkle.RecordChange;
 import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.RehashRange;
 import coterie.storage.merkle.TreeContribution;
-import coterie.storage.merkle.TreeImage;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
+import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.merkle.TreeView;
 import java.util.List;
 import java.util.function.Function;
@@ -33,7 +33,7 @@ public final class TreeUpdater {
     private static final long OVERHEAD_BYTES = 128;
 
     private final Partitioner partitioner;
-    private final Forest forest;
+    private final MerkleForest forest;
 
     /**
      * @param empty whether the shard holds no record, so that there is nothing to compute before
@@ -41,52 +41,53 @@ public final class TreeUpdater {
      */
     public TreeUpdater(Partitioner partitioner, boolean empty) {
         this.partitioner = partitioner;
-        this.forest = new Forest(new TreeShape(partitioner), empty);
+        this.forest = new MerkleForest(new TreeShape(partitioner), empty);
     }
 
     /** What a record counts for, or null where there is none that can be read. */
-    public static @Nullable TreeContribution counted(Key key, RecordLookup held) {
-        return switch (held) {
-            case RecordLookup.Found found -> counted(key, found.record());
-            case RecordLookup.Missing _, RecordLookup.Damaged _ -> null;
+    public static @Nullable TreeContribution contributionOf(Key key, RecordLookup current) {
+        return switch (current) {
+            case RecordLookup.Found found -> contributionOf(key, found.record());
+            case RecordLookup.Missing _, RecordLookup.Corrupt _ -> null;
         };
     }
 
-    private static TreeContribution counted(Key key, StoredRecord record) {
-        return TreeContribution.of(key, record.siblings(), record.copies());
+    private static TreeContribution contributionOf(Key key, StoredRecord record) {
+        return TreeContribution.of(key, record.siblings(), record.replicaCount());
     }
 
     /**
      * A commit changed a record.
      *
-     * @param before what it counted for, see {@link #counted}
-     * @param damaged whether there was one before that failed its checksum
+     * @param before what it counted for, see {@link #contributionOf}
+     * @param wasCorrupt whether there was one before that failed its checksum
      * @param after the record, or null if it was removed
      */
-    public void changed(
+    public void onRecordChanged(
             Key key,
             @Nullable TreeContribution before,
-            boolean damaged,
+            boolean wasCorrupt,
             @Nullable StoredRecord after) {
-        replaced(key, before, damaged, after == null ? null : counted(key, after));
+        replaceContribution(
+                key, before, wasCorrupt, after == null ? null : contributionOf(key, after));
     }
 
-    void replaced(
+    void replaceContribution(
             Key key,
             @Nullable TreeContribution before,
-            boolean damaged,
+            boolean wasCorrupt,
             @Nullable TreeContribution after) {
-        forest.apply(new RecordChange(partitioner.of(key), key, before, after, damaged));
+        forest.apply(new RecordChange(partitioner.of(key), key, before, after, wasCorrupt));
     }
 
     /** Somebody met a record that failed its checksum. */
-    public void damaged(Key key) {
-        forest.damaged(partitioner.of(key), key);
+    public void onCorruptRecord(Key key) {
+        forest.onCorruptRecord(partitioner.of(key), key);
     }
 
     /** Somebody met more damaged records than anyone kept count of. */
-    public void distrustAll() {
-        forest.distrustAll();
+    public void markAllUntrusted() {
+        forest.invalidateAll();
     }
 
     /**
@@ -102,44 +103,49 @@ public final class TreeUpdater {
     /**
      * One step of computing leaves again.
      *
-     * @param committed reads a step of what the last commit left
+     * @param pageReader reads a step of what the last commit left
      */
-    public Rehash.Step rehash(Rehash rehash, Function<Scan, Page<Scan.Entry, Key>> committed) {
+    public Rehash.StepResult rehash(
+            Rehash rehash, Function<Scan, Page<Scan.Entry, Key>> pageReader) {
         PartitionId partition = rehash.partition();
-        LeafRun leaves = rehash.leaves().withSplits(shape(partition).splits());
+        LeafSpan leaves = rehash.leaves().withSplits(shape(partition).splits());
         int first = leaves.first();
         int last = leaves.last();
         if (rehash.fromScratch()) {
-            forest.distrust(partition, first, last);
+            forest.invalidate(partition, first, last);
         }
         int records = 0;
         long bytes = 0;
         // Each stretch costs a search in the store, so it counts as much as a record does.
-        for (int done = 0; done < rehash.maxRecords() && bytes < rehash.maxBytes(); done++) {
-            LeafRange stretch = forest.next(partition, first, last);
-            if (stretch == null) {
+        for (int workDone = 0;
+                workDone < rehash.maxRecords() && bytes < rehash.maxBytes();
+                workDone++) {
+            RehashRange leafRange = forest.nextUntrustedRange(partition, first, last);
+            if (leafRange == null) {
                 break;
             }
             Page<Scan.Entry, Key> page =
-                    committed.apply(
+                    pageReader.apply(
                             new Scan(
                                     partition,
-                                    stretch.range(),
-                                    stretch.after(),
-                                    rehash.maxRecords() - done,
+                                    leafRange.hashRange(),
+                                    leafRange.after(),
+                                    rehash.maxRecords() - workDone,
                                     rehash.maxBytes() - bytes));
             for (Scan.Entry entry : page.entries()) {
                 Key key = entry.key();
-                forest.count(partition, stretch, key, counted(key, entry.held()));
-                bytes += OVERHEAD_BYTES + entry.held().siblings().sizeBytes();
+                forest.addScannedRecord(
+                        partition, leafRange, key, contributionOf(key, entry.lookup()));
+                bytes += OVERHEAD_BYTES + entry.lookup().siblings().sizeBytes();
             }
             records += page.entries().size();
-            done += page.entries().size();
+            workDone += page.entries().size();
             if (page.resumeAfter() == null) {
-                forest.end(partition, stretch);
+                forest.finishRange(partition, leafRange);
             }
         }
-        return new Rehash.Step(records, bytes, forest.untrusted(partition, first, last));
+        return new Rehash.StepResult(
+                records, bytes, forest.untrustedLeafCount(partition, first, last));
     }
 
     /**
@@ -147,9 +153,9 @@ public final class TreeUpdater {
      *
      * @throws IllegalArgumentException if the partition or a leaf is not there
      */
-    public static void check(Partitioner partitioner, Rehash rehash) {
-        check(partitioner, rehash.partition());
-        if (!new TreeShape(partitioner).admits(rehash.leaves())) {
+    public static void validate(Partitioner partitioner, Rehash rehash) {
+        validate(partitioner, rehash.partition());
+        if (!new TreeShape(partitioner).isValidAtSomeDepth(rehash.leaves())) {
             throw new IllegalArgumentException("there is no leaf " + rehash.leaves().last());
         }
     }
@@ -159,14 +165,14 @@ public final class TreeUpdater {
      *
      * @throws IllegalArgumentException if the partition or the node is not there
      */
-    public static void check(Partitioner partitioner, TreeQuery query) {
-        check(partitioner, query.partition());
-        if (!new TreeShape(partitioner).admits(query.level(), query.index())) {
+    public static void validate(Partitioner partitioner, TreeQuery query) {
+        validate(partitioner, query.partition());
+        if (!new TreeShape(partitioner).isValidAtSomeDepth(query.level(), query.index())) {
             throw new IllegalArgumentException("there is no node " + query);
         }
     }
 
-    private static void check(Partitioner partitioner, PartitionId partition) {
+    private static void validate(Partitioner partitioner, PartitionId partition) {
         if (partition.value() >= partitioner.partitions()) {
             throw new IllegalArgumentException("there is no partition " + partition);
         }
@@ -180,14 +186,14 @@ public final class TreeUpdater {
         forest.reshape(partition, shape);
     }
 
-    /** See {@link Forest#takeChanged}. */
-    public List<PartitionId> takeChanged() {
-        return forest.takeChanged();
+    /** See {@link MerkleForest#takeChangedPartitions}. */
+    public List<PartitionId> takeChangedPartitions() {
+        return forest.takeChangedPartitions();
     }
 
     /** The trees of a partition, to be saved. */
-    public TreeImage image(PartitionId partition) {
-        return forest.image(partition);
+    public TreeSnapshot image(PartitionId partition) {
+        return forest.snapshot(partition);
     }
 
     /**
@@ -195,8 +201,9 @@ public final class TreeUpdater {
      *
      * @return whether a tree can have their shape
      */
-    public boolean restore(PartitionId partition, TreeImage image) {
-        if (image.leaves() != new TreeShape(partitioner).withLeaves(image.leaves()).leaves()
+    public boolean restore(PartitionId partition, TreeSnapshot image) {
+        if (image.leafCount()
+                        != new TreeShape(partitioner).withMinLeaves(image.leafCount()).leafCount()
                 || partition.value() >= partitioner.partitions()) {
             return false;
         }

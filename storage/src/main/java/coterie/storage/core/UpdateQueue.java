@@ -2,11 +2,11 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
+import coterie.storage.ChangeIndexStep;
 import coterie.storage.CommitStep;
-import coterie.storage.IndexStep;
 import coterie.storage.PendingRepairChange;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
@@ -33,7 +33,7 @@ public final class UpdateQueue {
     static final long MAX_BATCH_BYTES = 8L << 20;
 
     /** The most requests that wait. */
-    static final int MAX_REQUESTS = 4_096;
+    static final int MAX_TREE_TASKS = 4_096;
 
     /** What a queued update weighs besides its values. */
     private static final long OVERHEAD_BYTES = 256;
@@ -45,10 +45,10 @@ public final class UpdateQueue {
         long bytes();
 
         /** Whether it may draw on the space that is reserved for deletes when the disk is full. */
-        boolean mayUseReserve();
+        boolean canUseReservedSpace();
 
         /** All that wait for it, told that it ended so. */
-        Stream<AppliedUpdate> ended(UpdateOutcome outcome);
+        Stream<AppliedUpdate> finishWith(UpdateOutcome outcome);
     }
 
     /**
@@ -56,20 +56,20 @@ public final class UpdateQueue {
      *
      * @param bytes its accounted size in the queue
      */
-    record Pending(List<CommitStep> steps, long bytes) implements Work {
+    record QueuedCommit(List<CommitStep> steps, long bytes) implements Work {
 
-        static Pending of(List<CommitStep> steps) {
+        static QueuedCommit of(List<CommitStep> steps) {
             long bytes = 0;
             for (CommitStep step : steps) {
                 bytes += OVERHEAD_BYTES + step.update().sizeBytes();
             }
-            return new Pending(steps, bytes);
+            return new QueuedCommit(steps, bytes);
         }
 
         @Override
-        public boolean mayUseReserve() {
+        public boolean canUseReservedSpace() {
             for (CommitStep step : steps) {
-                if (!step.update().mayUseReserve()) {
+                if (!step.update().canUseReservedSpace()) {
                     return false;
                 }
             }
@@ -77,14 +77,16 @@ public final class UpdateQueue {
         }
 
         @Override
-        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
+        public Stream<AppliedUpdate> finishWith(UpdateOutcome outcome) {
             return steps.stream()
-                    .map(step -> new AppliedUpdate.Ended(step.listener()::completed, outcome));
+                    .map(step ->
+                            new AppliedUpdate.FinishedEarly(step.listener()::onCompleted, outcome));
         }
     }
 
     /** One queued update of the cells of a partition. */
-    record PendingCells<A>(PartitionId partition, CellUpdate<A> update, CellListener<A> listener)
+    record QueuedRegisterUpdate<A>(
+            PartitionId partition, RegisterRowUpdate<A> update, RegisterUpdateListener<A> listener)
             implements Work {
 
         @Override
@@ -93,36 +95,37 @@ public final class UpdateQueue {
         }
 
         @Override
-        public boolean mayUseReserve() {
-            return update.mayUseReserve();
+        public boolean canUseReservedSpace() {
+            return update.canUseReservedSpace();
         }
 
         @Override
-        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
-            return Stream.of(new AppliedUpdate.Ended(listener::failed, outcome));
+        public Stream<AppliedUpdate> finishWith(UpdateOutcome outcome) {
+            return Stream.of(new AppliedUpdate.FinishedEarly(listener::onFailed, outcome));
         }
     }
 
     /** One queued step of building or removing a change index. */
-    record PendingIndexStep(IndexStep step, CellListener<Boolean> listener) implements Work {
+    record QueuedIndexStep(ChangeIndexStep step, RegisterUpdateListener<Boolean> listener)
+            implements Work {
         @Override
         public long bytes() {
-            return OVERHEAD_BYTES * IndexStep.MAX_ROWS;
+            return OVERHEAD_BYTES * ChangeIndexStep.MAX_ROWS;
         }
 
         @Override
-        public boolean mayUseReserve() {
+        public boolean canUseReservedSpace() {
             return step.feedId() == 0;
         }
 
         @Override
-        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
-            return Stream.of(new AppliedUpdate.Ended(listener::failed, outcome));
+        public Stream<AppliedUpdate> finishWith(UpdateOutcome outcome) {
+            return Stream.of(new AppliedUpdate.FinishedEarly(listener::onFailed, outcome));
         }
     }
 
     /** One queued change to the pending repairs. */
-    record QueuedRepairChange(PendingRepairChange change, Runnable durable) implements Work {
+    record QueuedRepairChange(PendingRepairChange change, Runnable onDurable) implements Work {
 
         @Override
         public long bytes() {
@@ -130,13 +133,13 @@ public final class UpdateQueue {
         }
 
         @Override
-        public boolean mayUseReserve() {
+        public boolean canUseReservedSpace() {
             return true;
         }
 
         /** Nobody hears of it then. */
         @Override
-        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
+        public Stream<AppliedUpdate> finishWith(UpdateOutcome outcome) {
             return Stream.empty();
         }
     }
@@ -148,89 +151,91 @@ public final class UpdateQueue {
         Consumer<?> listener();
 
         /** A request for one tree node. */
-        record OfTree(TreeQuery query, Consumer<@Nullable TreeView> listener) implements TreeTask {}
+        record QueryTask(TreeQuery query, Consumer<@Nullable TreeView> listener)
+                implements TreeTask {}
 
         /** A request for one step of recomputing leaves. */
-        record OfRehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener)
+        record RehashTask(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener)
                 implements TreeTask {}
     }
 
     /** The result of offering an item to the queue. */
-    enum Offer {
-        TAKEN,
+    enum OfferResult {
+        ACCEPTED,
         OVERLOADED,
         CLOSED
     }
 
     private final StorageSettings.QueueBounds bounds;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Runnable wake;
+    private final Runnable wakeWriter;
     private final ArrayDeque<Work> waiting = new ArrayDeque<>();
-    private final ArrayDeque<TreeTask> requests = new ArrayDeque<>();
+    private final ArrayDeque<TreeTask> treeTasks = new ArrayDeque<>();
     private long waitingBytes;
     private boolean closed;
 
     /**
      * An empty one.
      *
-     * @param wake called when there is work again for whoever takes it out; from any thread
+     * @param wakeWriter called when there is work again for whoever takes it out; from any thread
      */
-    UpdateQueue(StorageSettings.QueueBounds bounds, Runnable wake) {
+    UpdateQueue(StorageSettings.QueueBounds bounds, Runnable wakeWriter) {
         this.bounds = bounds;
-        this.wake = wake;
+        this.wakeWriter = wakeWriter;
     }
 
     /**
      * Queues an update, unless one of the bounds would be passed; an empty queue takes any update.
      * What is owed is always taken: there is little of it, and none may be lost.
      */
-    Offer offer(Work work) {
-        boolean isFirst;
+    OfferResult offer(Work work) {
+        boolean wasEmpty;
         lock.lock();
         try {
             if (closed) {
-                return Offer.CLOSED;
+                return OfferResult.CLOSED;
             }
-            boolean overBytes = waitingBytes + work.bytes() > bounds.bytes() && !waiting.isEmpty();
-            boolean overBounds = waiting.size() >= bounds.updates() || overBytes;
-            if (overBounds && !(work instanceof QueuedRepairChange)) {
-                return Offer.OVERLOADED;
+            boolean exceedsByteLimit =
+                    waitingBytes + work.bytes() > bounds.bytes() && !waiting.isEmpty();
+            boolean exceedsLimits = waiting.size() >= bounds.updates() || exceedsByteLimit;
+            if (exceedsLimits && !(work instanceof QueuedRepairChange)) {
+                return OfferResult.OVERLOADED;
             }
             waiting.addLast(work);
             waitingBytes += work.bytes();
-            isFirst = waiting.size() == 1;
+            wasEmpty = waiting.size() == 1;
         } finally {
             lock.unlock();
         }
-        if (isFirst) {
-            wake.run();
+        if (wasEmpty) {
+            wakeWriter.run();
         }
-        return Offer.TAKEN;
+        return OfferResult.ACCEPTED;
     }
 
     /** Queues a request, unless too many wait. */
-    Offer ask(TreeTask request) {
+    OfferResult offerTreeTask(TreeTask task) {
         lock.lock();
         try {
             if (closed) {
-                return Offer.CLOSED;
+                return OfferResult.CLOSED;
             }
-            if (requests.size() >= MAX_REQUESTS) {
-                return Offer.OVERLOADED;
+            if (treeTasks.size() >= MAX_TREE_TASKS) {
+                return OfferResult.OVERLOADED;
             }
-            requests.addLast(request);
+            treeTasks.addLast(task);
         } finally {
             lock.unlock();
         }
-        wake.run();
-        return Offer.TAKEN;
+        wakeWriter.run();
+        return OfferResult.ACCEPTED;
     }
 
     /** The request that waits longest, or null if none does. */
-    @Nullable TreeTask request() {
+    @Nullable TreeTask pollTreeTask() {
         lock.lock();
         try {
-            return requests.pollFirst();
+            return treeTasks.pollFirst();
         } finally {
             lock.unlock();
         }
@@ -240,14 +245,14 @@ public final class UpdateQueue {
     boolean hasWork() {
         lock.lock();
         try {
-            return closed || !waiting.isEmpty() || !requests.isEmpty();
+            return closed || !waiting.isEmpty() || !treeTasks.isEmpty();
         } finally {
             lock.unlock();
         }
     }
 
     /** Takes out what makes up the next batch, perhaps nothing. */
-    List<Work> take() {
+    List<Work> takeBatch() {
         List<Work> batch = new ArrayList<>();
         lock.lock();
         try {
@@ -267,14 +272,15 @@ public final class UpdateQueue {
     }
 
     /** Takes out the newest commit of the key that nobody waits for, or returns null. */
-    @Nullable Work removeUnwanted(Key key) {
+    @Nullable Work removeAbandonedCommit(Key key) {
         lock.lock();
         try {
-            for (Iterator<Work> newest = waiting.descendingIterator(); newest.hasNext(); ) {
-                if (newest.next() instanceof Pending pending
+            for (Iterator<Work> newestFirst = waiting.descendingIterator();
+                    newestFirst.hasNext(); ) {
+                if (newestFirst.next() instanceof QueuedCommit pending
                         && pending.steps().getFirst().slot().key().equals(key)
-                        && !pending.steps().getFirst().listener().isStillWanted()) {
-                    newest.remove();
+                        && !pending.steps().getFirst().listener().isCallerWaiting()) {
+                    newestFirst.remove();
                     waitingBytes -= pending.bytes();
                     return pending;
                 }
@@ -286,13 +292,13 @@ public final class UpdateQueue {
     }
 
     /** What was taken out and not begun comes first again. */
-    void putBack(List<Work> left) {
-        if (left.isEmpty()) {
+    void requeue(List<Work> unprocessed) {
+        if (unprocessed.isEmpty()) {
             return;
         }
         lock.lock();
         try {
-            for (Work work : left.reversed()) {
+            for (Work work : unprocessed.reversed()) {
                 waiting.addFirst(work);
                 waitingBytes += work.bytes();
             }
@@ -302,7 +308,7 @@ public final class UpdateQueue {
     }
 
     /** Runs the task while nothing can be taken out. For tests. */
-    void holding(Runnable task) {
+    void runWithLock(Runnable task) {
         lock.lock();
         try {
             task.run();

@@ -39,17 +39,19 @@ final class WriteBatch implements Overlay {
     /**
      * The state of a record before this group, as needed to update the Merkle trees.
      *
-     * @param counted the record's digest, or null if the record is missing or unreadable
-     * @param damaged whether the record exists but is unreadable
+     * @param contribution the record's digest, or null if the record is missing or unreadable
+     * @param isCorrupt whether the record exists but is unreadable
      */
-    record Before(@Nullable TreeContribution counted, boolean damaged) {
+    record RecordSummary(@Nullable TreeContribution contribution, boolean isCorrupt) {
 
-        static Before of(Key key, RecordLookup held) {
-            return new Before(TreeUpdater.counted(key, held), held instanceof RecordLookup.Damaged);
+        static RecordSummary of(Key key, RecordLookup current) {
+            return new RecordSummary(
+                    TreeUpdater.contributionOf(key, current),
+                    current instanceof RecordLookup.Corrupt);
         }
 
-        boolean isThere() {
-            return counted != null || damaged;
+        boolean exists() {
+            return contribution != null || isCorrupt;
         }
     }
 
@@ -57,15 +59,15 @@ final class WriteBatch implements Overlay {
      * One record.
      *
      * @param record null where it is removed
-     * @param earlierValues the sorted dots of the values that the key had before this group
+     * @param previousDots the sorted dots of the values that the key had before this group
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     record Entry(
             Key key,
             byte[] recordKey,
             @Nullable StoredRecord record,
-            Before before,
-            List<Dot> earlierValues) {
+            RecordSummary before,
+            List<Dot> previousDots) {
 
         /** The record without the values that it had before, or null if that saves little. */
         @Nullable SiblingsDelta delta() {
@@ -73,7 +75,7 @@ final class WriteBatch implements Overlay {
                     ? null
                     : SiblingsDelta.of(
                             record.siblings(),
-                            one -> Collections.binarySearch(earlierValues, one.dot()) >= 0);
+                            sibling -> Collections.binarySearch(previousDots, sibling.dot()) >= 0);
         }
 
         private long sizeBytes() {
@@ -83,18 +85,18 @@ final class WriteBatch implements Overlay {
                             + SIBLING_BYTES * record.siblings().values().size();
         }
 
-        private int surplus() {
-            return (record == null ? 0 : 1) - (before.isThere() ? 1 : 0);
+        private int recordCountDelta() {
+            return (record == null ? 0 : 1) - (before.exists() ? 1 : 0);
         }
     }
 
-    private final NavigableMap<byte[], Entry> records = sorted();
-    private final NavigableMap<byte[], Row> listing = sorted();
+    private final NavigableMap<byte[], Entry> records = newSortedMap();
+    private final NavigableMap<byte[], Row> listing = newSortedMap();
     private volatile @Nullable RowChanges changes;
-    private int surplus;
+    private int recordCountDelta;
     private long bytes;
 
-    private static <V> NavigableMap<byte[], V> sorted() {
+    private static <V> NavigableMap<byte[], V> newSortedMap() {
         return new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     }
 
@@ -102,26 +104,33 @@ final class WriteBatch implements Overlay {
      * Adds a record, or replaces it.
      *
      * @param record null to remove it
-     * @param held under its key until now
+     * @param current under its key until now
      */
-    void put(Key key, byte[] recordKey, @Nullable StoredRecord record, RecordLookup held) {
-        Entry earlier = records.get(recordKey);
-        Before before = earlier != null ? earlier.before() : Before.of(key, held);
+    void put(Key key, byte[] recordKey, @Nullable StoredRecord record, RecordLookup current) {
+        Entry previousEntry = records.get(recordKey);
+        RecordSummary before =
+                previousEntry != null ? previousEntry.before() : RecordSummary.of(key, current);
         Entry entry =
                 new Entry(
                         key,
                         recordKey,
                         record,
                         before,
-                        earlier != null ? earlier.earlierValues() : dotsOfValues(held));
+                        previousEntry != null
+                                ? previousEntry.previousDots()
+                                : dotsOfValues(current));
         records.put(recordKey, entry);
-        surplus += entry.surplus() - (earlier == null ? 0 : earlier.surplus());
-        bytes += entry.sizeBytes() + (earlier == null ? OVERHEAD_BYTES : -earlier.sizeBytes());
+        recordCountDelta +=
+                entry.recordCountDelta()
+                        - (previousEntry == null ? 0 : previousEntry.recordCountDelta());
+        bytes +=
+                entry.sizeBytes()
+                        + (previousEntry == null ? OVERHEAD_BYTES : -previousEntry.sizeBytes());
     }
 
-    private static List<Dot> dotsOfValues(RecordLookup held) {
-        List<Dot> dots = new ArrayList<>(held.siblings().values().size());
-        for (Sibling sibling : held.siblings().values()) {
+    private static List<Dot> dotsOfValues(RecordLookup current) {
+        List<Dot> dots = new ArrayList<>(current.siblings().values().size());
+        for (Sibling sibling : current.siblings().values()) {
             if (!sibling.isTombstone()) {
                 dots.add(sibling.dot());
             }
@@ -130,22 +139,22 @@ final class WriteBatch implements Overlay {
     }
 
     /** Adds a key to the listing index, or removes it. */
-    void list(byte[] listingKey, boolean isListed) {
+    void setListed(byte[] listingKey, boolean isListed) {
         listing.put(listingKey, isListed ? Row.EMPTY : Row.REMOVED);
     }
 
     /** The changes of the side tables, to be added to. */
-    RowChanges changing() {
-        RowChanges present = changes;
-        if (present == null) {
-            present = new RowChanges(WriteBatch::sorted);
-            changes = present;
+    RowChanges getOrCreateChanges() {
+        RowChanges rowChanges = changes;
+        if (rowChanges == null) {
+            rowChanges = new RowChanges(WriteBatch::newSortedMap);
+            changes = rowChanges;
         }
-        return present;
+        return rowChanges;
     }
 
     /** The changes of the side tables, or null if there are none. */
-    @Nullable RowChanges changes() {
+    @Nullable RowChanges sideTableChanges() {
         return changes;
     }
 
@@ -159,8 +168,8 @@ final class WriteBatch implements Overlay {
         if (table == ShardTable.LISTING) {
             return listing;
         }
-        RowChanges side = changes;
-        return side == null ? Collections.emptyNavigableMap() : side.rows(table);
+        RowChanges rowChanges = changes;
+        return rowChanges == null ? Collections.emptyNavigableMap() : rowChanges.rows(table);
     }
 
     @Override
@@ -179,13 +188,13 @@ final class WriteBatch implements Overlay {
             NavigableMap<byte[], Row> rows = rows(table);
             return rows.isEmpty() ? null : rows.get(key);
         }
-        RecordLookup held = record(key);
-        if (held instanceof RecordLookup.Found(StoredRecord record)) {
+        RecordLookup current = record(key);
+        if (current instanceof RecordLookup.Found(StoredRecord record)) {
             Output encoded = new Output();
             RecordCodec.encode(encoded, record);
             return new Row(encoded.toBytes());
         }
-        return held == null ? null : Row.REMOVED;
+        return current == null ? null : Row.REMOVED;
     }
 
     @Override
@@ -194,15 +203,15 @@ final class WriteBatch implements Overlay {
         if (rows.isEmpty()) {
             return List.of();
         }
-        NavigableMap<byte[], ?> rest =
+        NavigableMap<byte[], ?> range =
                 reverse ? rows.headMap(start, false).descendingMap() : rows.tailMap(start, true);
-        return List.of(rest.keySet().iterator());
+        return List.of(range.keySet().iterator());
     }
 
     @Override
-    public SortedSet<NodeId> uncountedTargets() {
-        RowChanges side = changes;
-        return side == null ? Collections.emptySortedSet() : side.targets();
+    public SortedSet<NodeId> unsyncedHintTargets() {
+        RowChanges rowChanges = changes;
+        return rowChanges == null ? Collections.emptySortedSet() : rowChanges.hintTargets();
     }
 
     @Override
@@ -211,13 +220,13 @@ final class WriteBatch implements Overlay {
     }
 
     /** By how many records there are more than without it. Asked by the writer only. */
-    int surplus() {
-        return surplus;
+    int recordCountDelta() {
+        return recordCountDelta;
     }
 
     /** About what it takes in memory and will take on disk. Asked by the writer only. */
     long bytes() {
-        RowChanges side = changes;
-        return bytes + (side == null ? 0 : side.bytes());
+        RowChanges rowChanges = changes;
+        return bytes + (rowChanges == null ? 0 : rowChanges.bytes());
     }
 }

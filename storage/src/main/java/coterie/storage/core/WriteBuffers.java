@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteBuffers {
 
-    private final boolean unsyncedShows;
+    private final boolean isUnsyncedVisible;
     private final StampedLock lock = new StampedLock();
     private final KeyedHash hash;
     private WriteBatch unsynced = new WriteBatch();
@@ -25,15 +25,15 @@ public final class WriteBuffers {
     private @Nullable Memtable frozen;
     private long syncedRecords;
     private volatile long visibleRecords;
-    private volatile OverlayStack synced = OverlayStack.NOTHING;
-    private volatile OverlayStack visible = OverlayStack.NOTHING;
+    private volatile OverlayStack synced = OverlayStack.EMPTY;
+    private volatile OverlayStack visible = OverlayStack.EMPTY;
 
     /**
-     * @param unsyncedShows whether readers see what a crash may take back: in async durability
+     * @param isUnsyncedVisible whether readers see what a crash may take back: in async durability
      * @param records how many LMDB holds
      */
-    WriteBuffers(boolean unsyncedShows, long records, KeyedHash hash) {
-        this.unsyncedShows = unsyncedShows;
+    WriteBuffers(boolean isUnsyncedVisible, long records, KeyedHash hash) {
+        this.isUnsyncedVisible = isUnsyncedVisible;
         this.syncedRecords = records;
         this.hash = hash;
         this.active = new Memtable(hash);
@@ -47,49 +47,49 @@ public final class WriteBuffers {
             layers.add(frozen);
         }
         synced = new OverlayStack(List.copyOf(layers));
-        if (unsyncedShows) {
+        if (isUnsyncedVisible) {
             layers.addFirst(unsynced);
         }
         visible = new OverlayStack(List.copyOf(layers));
-        count();
+        updateVisibleCount();
     }
 
-    private void count() {
-        visibleRecords = syncedRecords + (unsyncedShows ? unsynced.surplus() : 0);
+    private void updateVisibleCount() {
+        visibleRecords = syncedRecords + (isUnsyncedVisible ? unsynced.recordCountDelta() : 0);
     }
 
     /** How many records readers may find. From any thread. */
-    long records() {
+    long recordCount() {
         return visibleRecords;
     }
 
     /** What is synced: what the trees show, and what the tables of hints and tombstones do. */
-    OverlayStack synced() {
+    OverlayStack syncedOverlays() {
         return synced;
     }
 
     /** What readers of records look at before LMDB. */
-    OverlayStack visible() {
+    OverlayStack visibleOverlays() {
         return visible;
     }
 
     /** Where the writer applies what it takes. */
-    WriteBatch unsynced() {
+    WriteBatch unsyncedBatch() {
         return unsynced;
     }
 
     /** Applies to what readers may look at together. */
     void apply(Runnable changes) {
-        if (unsyncedShows) {
-            locked(changes);
-            count();
+        if (isUnsyncedVisible) {
+            withWriteLock(changes);
+            updateVisibleCount();
         } else {
             changes.run();
         }
     }
 
     /** What was applied is lost. */
-    void drop() {
+    void discardUnsynced() {
         unsynced = new WriteBatch();
         publish();
     }
@@ -98,13 +98,13 @@ public final class WriteBuffers {
      * What was applied is synced.
      *
      * @param entry its bytes in the log
-     * @param andThen what belongs to it, for {@link #together}
+     * @param whileLocked what belongs to it, for {@link #readAtomically}
      */
-    void seal(ByteBuffer entry, Runnable andThen) {
-        locked(() -> {
-            active.cover(entry, unsynced);
-            syncedRecords += unsynced.surplus();
-            andThen.run();
+    void onSynced(ByteBuffer entry, Runnable whileLocked) {
+        withWriteLock(() -> {
+            active.applyLogEntry(entry, unsynced);
+            syncedRecords += unsynced.recordCountDelta();
+            whileLocked.run();
             unsynced = new WriteBatch();
             publish();
         });
@@ -115,31 +115,31 @@ public final class WriteBuffers {
         if (frozen != null) {
             throw new IllegalStateException("there is a frozen memtable");
         }
-        Memtable freezing = active;
-        frozen = freezing;
+        Memtable memtable = active;
+        frozen = memtable;
         active = new Memtable(hash);
         publish();
-        return freezing;
+        return memtable;
     }
 
     /** LMDB holds what was frozen. */
-    void thaw() {
+    void discardFrozen() {
         frozen = null;
         publish();
     }
 
     /** Whether the log has a record of the key since the last freeze. Asked by the writer only. */
-    boolean isActive(byte[] recordKey) {
+    boolean hasActiveRecord(byte[] recordKey) {
         return active.hasRecord(recordKey);
     }
 
     /** Whether anything is active. */
-    boolean isActive() {
+    boolean hasActiveEntries() {
         return !active.isEmpty();
     }
 
     /** Whether anything is synced that LMDB may not hold. From any thread. */
-    public boolean isOverTables() {
+    public boolean hasUnflushedEntries() {
         return synced.layers().stream().anyMatch(layer -> !layer.isEmpty());
     }
 
@@ -155,19 +155,21 @@ public final class WriteBuffers {
 
     /** How many records, cells and hints are active. */
     int activeRows() {
-        return active.scatteredRows();
+        return active.dataRowCount();
     }
 
     /**
      * About what LMDB does not hold, synced or not. What was written over counts, or the log of a
      * few hot keys would take all the room of a small disk.
      */
-    long bytes() {
-        Memtable present = frozen;
-        return unsynced.bytes() + active.diskBytes() + (present == null ? 0 : present.diskBytes());
+    long unflushedDiskBytes() {
+        Memtable frozenMemtable = frozen;
+        return unsynced.bytes()
+                + active.diskBytes()
+                + (frozenMemtable == null ? 0 : frozenMemtable.diskBytes());
     }
 
-    private void locked(Runnable change) {
+    private void withWriteLock(Runnable change) {
         long stamp = lock.writeLock();
         try {
             change.run();
@@ -181,7 +183,7 @@ public final class WriteBuffers {
      * into a record and then removes it hides it from nobody. It is run again if a group came in
      * between, and then holds up the next one.
      */
-    <T> T together(Supplier<T> read) {
+    <T> T readAtomically(Supplier<T> read) {
         long stamp = lock.tryOptimisticRead();
         if (stamp != 0) {
             T result = read.get();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Writer {
 
     /** How often a writer without work looks whether a full disk has room again. */
-    private static final long IDLE_NANOS = 1_000_000_000L;
+    private static final long DISK_RECHECK_NANOS = 1_000_000_000L;
 
     /**
      * In async durability so much is synced before its time, since an entry of the log is drafted
@@ -33,49 +33,49 @@ public final class Writer {
     private static final long MAX_UNSYNCED_BYTES = 16L << 20;
 
     private final UpdateQueue queue;
-    private final WriteBuffers layers;
+    private final WriteBuffers buffers;
     private final Applier applier;
-    private final GroupCommit groups;
-    private final Flusher drain;
-    private final DotSequence dots;
+    private final GroupCommit groupCommit;
+    private final Flusher flusher;
+    private final DotSequence dotSequence;
     private final ShardTrees trees;
-    private final DiskSpaceGuard room;
-    private final FlushTrigger backlog;
+    private final DiskSpaceGuard diskSpace;
+    private final FlushTrigger flushTrigger;
     private final StorageSettings settings;
-    private final EngineRuntime host;
+    private final EngineRuntime runtime;
     private final LongAdder updates = new LongAdder();
     private final LongAdder commits = new LongAdder();
-    private volatile boolean stopped;
-    private volatile boolean ended;
-    private long unsyncedSince;
-    private long askedForRoom;
-    private List<Work> taken = List.of();
+    private volatile boolean failed;
+    private volatile boolean terminated;
+    private long unsyncedSinceNanos;
+    private long lastSpaceCheckNanos;
+    private List<Work> dequeued = List.of();
     private List<AppliedUpdate> batch = List.of();
-    private @Nullable IOException undrafted;
-    private boolean shown;
+    private @Nullable IOException prepareError;
+    private boolean isBatchExposed;
 
     Writer(
             UpdateQueue queue,
-            WriteBuffers layers,
+            WriteBuffers buffers,
             Applier applier,
-            GroupCommit groups,
-            Flusher drain,
-            DotSequence dots,
+            GroupCommit groupCommit,
+            Flusher flusher,
+            DotSequence dotSequence,
             ShardTrees trees,
-            DiskSpaceGuard room,
+            DiskSpaceGuard diskSpace,
             StorageSettings settings,
-            EngineRuntime host) {
+            EngineRuntime runtime) {
         this.queue = queue;
-        this.layers = layers;
+        this.buffers = buffers;
         this.applier = applier;
-        this.groups = groups;
-        this.drain = drain;
-        this.dots = dots;
+        this.groupCommit = groupCommit;
+        this.flusher = flusher;
+        this.dotSequence = dotSequence;
         this.trees = trees;
-        this.room = room;
-        this.backlog = drain.backlog();
+        this.diskSpace = diskSpace;
+        this.flushTrigger = flusher.trigger();
         this.settings = settings;
-        this.host = host;
+        this.runtime = runtime;
     }
 
     /**
@@ -85,13 +85,14 @@ public final class Writer {
         if (queue.hasWork()) {
             return 0;
         }
-        long idleNanos = room.isFull() ? IDLE_NANOS : Long.MAX_VALUE;
-        long ownNanos = layers.unsynced().isEmpty() ? idleNanos : Math.max(0, syncDueNanos());
-        return Math.min(ownNanos, drain.waitNanos());
+        long idleNanos = diskSpace.isFull() ? DISK_RECHECK_NANOS : Long.MAX_VALUE;
+        long writerWaitNanos =
+                buffers.unsyncedBatch().isEmpty() ? idleNanos : Math.max(0, nanosUntilSync());
+        return Math.min(writerWaitNanos, flusher.waitNanos());
     }
 
-    private long syncDueNanos() {
-        return unsyncedSince + settings.syncInterval().toNanos() - host.nanos();
+    private long nanosUntilSync() {
+        return unsyncedSinceNanos + settings.syncInterval().toNanos() - runtime.nanos();
     }
 
     private boolean isAsync() {
@@ -99,99 +100,107 @@ public final class Writer {
     }
 
     /** Applies what is queued, and shows it. Returns whether {@link #sync} is to follow. */
-    public boolean begin() throws IOException {
-        taken = queue.take();
-        if (!taken.isEmpty()) {
+    public boolean applyQueued() throws IOException {
+        dequeued = queue.takeBatch();
+        if (!dequeued.isEmpty()) {
             apply();
-        } else if (room.isFull() && host.nanos() - askedForRoom >= IDLE_NANOS) {
-            hasRoom(0);
+        } else if (diskSpace.isFull()
+                && runtime.nanos() - lastSpaceCheckNanos >= DISK_RECHECK_NANOS) {
+            hasSpaceFor(0);
         }
-        boolean due =
+        boolean isSyncDue =
                 !isAsync()
-                        || layers.unsynced().bytes()
-                                >= Math.min(MAX_UNSYNCED_BYTES, settings.overlayBytes())
-                        || syncDueNanos() <= 0
+                        || buffers.unsyncedBatch().bytes()
+                                >= Math.min(MAX_UNSYNCED_BYTES, settings.memtableBytes())
+                        || nanosUntilSync() <= 0
                         || batch.stream().anyMatch(AppliedUpdate::needsSync);
-        boolean syncs = due && !layers.unsynced().isEmpty();
-        if (!syncs) {
-            show();
+        boolean needsSync = isSyncDue && !buffers.unsyncedBatch().isEmpty();
+        if (!needsSync) {
+            exposeBatch();
             acknowledge();
         } else if (isAsync()) {
-            show();
-            acknowledgeEarly();
+            exposeBatch();
+            acknowledgeBeforeSync();
         }
-        if (syncs) {
-            draft();
+        if (needsSync) {
+            prepareLogEntry();
         }
-        return syncs;
+        return needsSync;
     }
 
     private void apply() throws IOException {
-        Applier.SpaceAvailable leave = leave();
-        WriteBatch over = layers.unsynced();
-        if (over.isEmpty()) {
-            unsyncedSince = host.nanos();
+        Applier.SpaceAvailable space = checkDiskSpace();
+        WriteBatch unsyncedGroup = buffers.unsyncedBatch();
+        if (unsyncedGroup.isEmpty()) {
+            unsyncedSinceNanos = runtime.nanos();
         }
-        shown = false;
-        layers.apply(() -> {
-            Applier.Turn turn = applier.apply(taken, over, layers.synced(), groups.ledger(), leave);
-            batch = turn.applied();
-            queue.putBack(turn.left());
+        isBatchExposed = false;
+        buffers.apply(() -> {
+            Applier.AppliedBatch result =
+                    applier.apply(
+                            dequeued,
+                            unsyncedGroup,
+                            buffers.syncedOverlays(),
+                            groupCommit.sideTableSummary(),
+                            space);
+            batch = result.applied();
+            queue.requeue(result.remaining());
         });
-        taken = List.of();
+        dequeued = List.of();
     }
 
     /** Where there is little room, the tables take over the log first, so that it is known. */
-    private Applier.SpaceAvailable leave() throws IOException {
-        boolean stuck =
-                layers.unsynced().bytes() > 2 * settings.overlayBytes()
-                        || (drain.isStuck()
-                                && layers.activeWrittenBytes() > 2 * settings.overlayBytes());
-        if (stuck) {
+    private Applier.SpaceAvailable checkDiskSpace() throws IOException {
+        boolean isBacklogTooLarge =
+                buffers.unsyncedBatch().bytes() > 2 * settings.memtableBytes()
+                        || (flusher.isDiskFull()
+                                && buffers.activeWrittenBytes() > 2 * settings.memtableBytes());
+        if (isBacklogTooLarge) {
             return new Applier.SpaceAvailable(false, false);
         }
         long bytes = 0;
-        long deleted = 0;
-        for (Work work : taken) {
+        long deleteBytes = 0;
+        for (Work work : dequeued) {
             bytes += work.bytes();
-            deleted += work.mayUseReserve() ? work.bytes() : 0;
+            deleteBytes += work.canUseReservedSpace() ? work.bytes() : 0;
         }
-        boolean forWrites = hasRoom(bytes);
-        if (!forWrites && layers.isOverTables() && drain.all(dots.state())) {
-            forWrites = hasRoom(bytes);
+        boolean canWrite = hasSpaceFor(bytes);
+        if (!canWrite && buffers.hasUnflushedEntries() && flusher.flushAll(dotSequence.state())) {
+            canWrite = hasSpaceFor(bytes);
         }
-        if (!forWrites && groups.shrinkLog()) {
-            forWrites = hasRoom(bytes);
+        if (!canWrite && groupCommit.shrinkLog()) {
+            canWrite = hasSpaceFor(bytes);
         }
         return new Applier.SpaceAvailable(
-                forWrites, forWrites || (deleted > 0 && room.forDeletes(deleted)));
+                canWrite,
+                canWrite || (deleteBytes > 0 && diskSpace.makeSpaceForDeletes(deleteBytes)));
     }
 
     /** Whether there is room for so much beside all that waits for the tables. */
-    private boolean hasRoom(long bytes) {
-        askedForRoom = host.nanos();
-        return room.forWrites(bytes + layers.bytes());
+    private boolean hasSpaceFor(long bytes) {
+        lastSpaceCheckNanos = runtime.nanos();
+        return diskSpace.hasSpaceForWrites(bytes + buffers.unflushedDiskBytes());
     }
 
     /** Nothing is shown before there is a place for it in the log. */
-    private void draft() {
-        backlog.grows(host.nanos());
+    private void prepareLogEntry() {
+        flushTrigger.beforeAppend(runtime.nanos());
         try {
-            groups.draft();
-            undrafted = null;
-            show();
+            groupCommit.prepareEntry();
+            prepareError = null;
+            exposeBatch();
         } catch (IOException e) {
-            undrafted = e;
+            prepareError = e;
         }
     }
 
     /** Shows the batch, once. */
-    private void show() {
-        if (!shown && !batch.isEmpty()) {
-            shown = true;
-            List<AppliedUpdate> showing = batch;
-            if (showing.stream().anyMatch(AppliedUpdate::isToBeShown)) {
-                host.post(() -> AppliedUpdate.show(showing));
+    private void exposeBatch() {
+        if (!isBatchExposed && !batch.isEmpty()) {
+            isBatchExposed = true;
+            List<AppliedUpdate> exposed = batch;
+            if (exposed.stream().anyMatch(AppliedUpdate::needsEarlyNotification)) {
+                runtime.post(() -> AppliedUpdate.notifyApplied(exposed));
             }
         }
     }
@@ -201,46 +210,47 @@ public final class Writer {
             List<AppliedUpdate> durable = batch;
             batch = List.of();
             for (AppliedUpdate applied : durable) {
-                updates.add(applied.waits() ? 1 : 0);
+                updates.add(applied.isWaitingForCommit() ? 1 : 0);
             }
-            host.post(() -> AppliedUpdate.complete(durable));
+            runtime.post(() -> AppliedUpdate.complete(durable));
         }
     }
 
     /** Acknowledges what need not be synced for that. */
-    private void acknowledgeEarly() {
-        List<AppliedUpdate> all = batch;
-        batch = all.stream().filter(applied -> !applied.needsSync()).toList();
+    private void acknowledgeBeforeSync() {
+        List<AppliedUpdate> fullBatch = batch;
+        batch = fullBatch.stream().filter(applied -> !applied.needsSync()).toList();
         acknowledge();
-        batch = all.stream().filter(AppliedUpdate::needsSync).toList();
+        batch = fullBatch.stream().filter(AppliedUpdate::needsSync).toList();
     }
 
     /** Makes durable what was applied, and acknowledges it; where that fails, once more. */
     public void sync() throws IOException {
-        IOException fault = written();
-        boolean mayHelp = false;
-        if (fault != null) {
-            host.log().log(System.Logger.Level.ERROR, "a commit failed and will be retried", fault);
-            dots.renew();
-            mayHelp = room.releaseReserve();
-            draft();
-            fault = written();
+        IOException error = trySync();
+        boolean reserveReleased = false;
+        if (error != null) {
+            runtime.logger()
+                    .log(System.Logger.Level.ERROR, "a commit failed and will be retried", error);
+            dotSequence.renewIncarnation();
+            reserveReleased = diskSpace.releaseReserve();
+            prepareLogEntry();
+            error = trySync();
         }
-        if (fault == null) {
+        if (error == null) {
             commits.increment();
             acknowledge();
         } else {
-            giveUp(fault, mayHelp);
+            onRetryFailed(error, reserveReleased);
         }
     }
 
     /** Writes what is drafted; null if that went well. */
-    private @Nullable IOException written() {
-        if (undrafted != null) {
-            return undrafted;
+    private @Nullable IOException trySync() {
+        if (prepareError != null) {
+            return prepareError;
         }
         try {
-            backlog.grew(groups.sync());
+            flushTrigger.afterAppend(groupCommit.sync());
             return null;
         } catch (IOException e) {
             return e;
@@ -248,36 +258,39 @@ public final class Writer {
     }
 
     /** Twice in vain: a full disk is waited out, anything else ends the shard. */
-    private void giveUp(IOException e, boolean reserveReleased) throws IOException {
-        if (!room.explains(e)) {
+    private void onRetryFailed(IOException e, boolean reserveReleased) throws IOException {
+        if (!diskSpace.isDiskFullError(e)) {
             throw e;
         }
-        host.log().log(
-                System.Logger.Level.WARNING,
-                "the disk is full"
-                        + (reserveReleased ? ", and releasing the reserve was not enough" : ""));
-        endBatch(
-                shown
+        runtime.logger()
+                .log(
+                        System.Logger.Level.WARNING,
+                        "the disk is full"
+                                + (reserveReleased
+                                        ? ", and releasing the reserve was not enough"
+                                        : ""));
+        failBatch(
+                isBatchExposed
                         ? new UpdateOutcome.Failed("the disk or LMDB's map is full")
                         : new UpdateOutcome.Rejected(Cause.FULL));
         if (isAsync()) {
             // What was acknowledged stays, and is tried again after the interval.
-            unsyncedSince = host.nanos();
+            unsyncedSinceNanos = runtime.nanos();
         } else {
-            layers.drop();
+            buffers.discardUnsynced();
         }
     }
 
     /** Does what can wait until a turn's updates are acknowledged. */
-    public void proceed() throws IOException {
-        drain.proceed(dots.state());
-        trees.answer(queue, dots.state().commits(), layers);
+    public void runMaintenance() throws IOException {
+        flusher.advance(dotSequence.state());
+        trees.runQueuedTasks(queue, dotSequence.state().commitNumber(), buffers);
     }
 
     /** Lets the tables soon take over what is in the log. From any thread. */
-    public void wantDrain() {
-        drain.hurry();
-        host.wakeWriter();
+    public void requestFlush() {
+        flusher.requestFlush();
+        runtime.wakeWriter();
     }
 
     /** Whether the queue is closed and empty, and {@link #finish} is to follow. */
@@ -287,29 +300,29 @@ public final class Writer {
 
     /** Brings everything into the tables, and marks the shard as cleanly shut down. */
     public void finish() throws IOException {
-        if (stopped) {
+        if (failed) {
             return;
         }
-        ended = true;
-        if (!layers.unsynced().isEmpty()) {
-            draft();
+        terminated = true;
+        if (!buffers.unsyncedBatch().isEmpty()) {
+            prepareLogEntry();
             sync();
         }
-        if (layers.unsynced().isEmpty() && drain.all(dots.state())) {
-            groups.end();
-            trees.reject(queue);
+        if (buffers.unsyncedBatch().isEmpty() && flusher.flushAll(dotSequence.state())) {
+            groupCommit.commitCleanShutdown();
+            trees.rejectQueuedTasks(queue);
         } else {
             stop(new IllegalStateException("the disk or LMDB's map is full"));
         }
     }
 
-    private void endBatch(UpdateOutcome outcome) {
+    private void failBatch(UpdateOutcome outcome) {
         List<AppliedUpdate> failing = batch;
         batch = List.of();
-        boolean wasShown = shown;
-        host.post(() -> {
-            if (!wasShown) {
-                AppliedUpdate.tellEnded(failing);
+        boolean wasExposed = isBatchExposed;
+        runtime.post(() -> {
+            if (!wasExposed) {
+                AppliedUpdate.notifyFinishedEarly(failing);
             }
             AppliedUpdate.fail(failing, outcome);
         });
@@ -320,43 +333,44 @@ public final class Writer {
      * is told.
      */
     public void stop(Throwable cause) {
-        stopped = true;
-        ended = true;
+        failed = true;
+        terminated = true;
         queue.close();
-        host.log().log(
-                System.Logger.Level.ERROR,
-                "the shard has stopped and accepts no more requests; check its disk, then restart the node"
-                        + (layers.unsynced().isEmpty() || !isAsync()
-                                ? ""
-                                : ". Writes of the last interval are lost"),
-                cause);
-        endBatch(
-                shown
+        runtime.logger()
+                .log(
+                        System.Logger.Level.ERROR,
+                        "the shard has stopped and accepts no more requests; check its disk, then restart the node"
+                                + (buffers.unsyncedBatch().isEmpty() || !isAsync()
+                                        ? ""
+                                        : ". Writes of the last interval are lost"),
+                        cause);
+        failBatch(
+                isBatchExposed
                         ? new UpdateOutcome.Failed("the shard has stopped: " + cause)
                         : new UpdateOutcome.Rejected(Cause.CLOSED));
-        trees.reject(queue);
-        reject(taken);
+        trees.rejectQueuedTasks(queue);
+        reject(dequeued);
         while (!queue.isFinished()) {
-            reject(queue.take());
+            reject(queue.takeBatch());
         }
     }
 
-    private void reject(List<Work> works) {
-        List<AppliedUpdate> closed =
-                works.stream()
-                        .flatMap(work -> work.ended(new UpdateOutcome.Rejected(Cause.CLOSED)))
+    private void reject(List<Work> items) {
+        List<AppliedUpdate> rejected =
+                items.stream()
+                        .flatMap(work -> work.finishWith(new UpdateOutcome.Rejected(Cause.CLOSED)))
                         .toList();
-        host.post(() -> AppliedUpdate.tellEnded(closed));
+        runtime.post(() -> AppliedUpdate.notifyFinishedEarly(rejected));
     }
 
     /** Whether it has stopped for a fault. */
-    boolean isStopped() {
-        return stopped;
+    boolean hasFailed() {
+        return failed;
     }
 
     /** Whether it will not write any more, for a fault or since the shard is closed. */
-    boolean hasEnded() {
-        return ended;
+    boolean isTerminated() {
+        return terminated;
     }
 
     /** Updates made durable. */

@@ -28,19 +28,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class Compaction implements LmdbTables.Observer {
 
-    static final String DIRECTORY = "compacting";
+    static final String DIRECTORY_NAME = "compacting";
 
     /** A compaction gives up before clients' writes would be rejected for lack of space. */
     static final long MIN_FREE_BYTES = 64L << 20;
 
     private static final long STEP_BYTES = 4L << 20;
-    private static final int ROW_BYTES = 64;
+    private static final int ROW_OVERHEAD_BYTES = 64;
     private static final List<ShardTable> TABLES = List.of(ShardTable.values());
     private static final List<String> FILES = List.of("data.mdb", "lock.mdb");
 
     private final LmdbTables source;
-    private final Path shard;
-    private final DiskSpace space;
+    private final Path shardDirectory;
+    private final DiskSpace diskSpace;
     private final LmdbTables copy;
 
     private Position position = new Position(0, new byte[0]);
@@ -50,51 +50,54 @@ final class Compaction implements LmdbTables.Observer {
 
     /** All rows up to this key of this table are copied. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Position(int table, byte[] key) {
+    private record Position(int tableIndex, byte[] key) {
 
-        boolean covers(ShardTable other, byte[] otherKey) {
-            int place = TABLES.indexOf(other);
-            return place == table ? Arrays.compareUnsigned(otherKey, key) <= 0 : place < table;
+        boolean covers(ShardTable otherTable, byte[] otherKey) {
+            int otherIndex = TABLES.indexOf(otherTable);
+            return otherIndex == tableIndex
+                    ? Arrays.compareUnsigned(otherKey, key) <= 0
+                    : otherIndex < tableIndex;
         }
     }
 
     /**
      * @throws IOException if the disk has no room for the copy
      */
-    Compaction(LmdbTables source, Path shard, StorageSettings settings, DiskSpace space)
+    Compaction(
+            LmdbTables source, Path shardDirectory, StorageSettings settings, DiskSpace diskSpace)
             throws IOException {
         this.source = source;
-        this.shard = shard;
-        this.space = space;
+        this.shardDirectory = shardDirectory;
+        this.diskSpace = diskSpace;
         synchronized (source) {
             if (source.isClosed()) {
                 throw new IOException("the node is stopping");
             }
-            requireRoom(source.fill(Reader.BACKGROUND).usedBytes());
-            deleteLeftovers(shard);
+            requireDiskSpace(source.usage(Reader.BACKGROUND).usedBytes());
+            deleteLeftovers(shardDirectory);
             // An earlier compaction may have failed to sync its rename.
-            DurableFile.syncDirectory(shard);
-            this.copy = LmdbTables.open(shard.resolve(DIRECTORY), settings);
-            source.observe(this);
+            DurableFile.syncDirectory(shardDirectory);
+            this.copy = LmdbTables.open(shardDirectory.resolve(DIRECTORY_NAME), settings);
+            source.setObserver(this);
         }
     }
 
-    static void deleteLeftovers(Path shard) throws IOException {
+    static void deleteLeftovers(Path shardDirectory) throws IOException {
         for (String file : FILES) {
-            Files.deleteIfExists(shard.resolve(DIRECTORY).resolve(file));
+            Files.deleteIfExists(shardDirectory.resolve(DIRECTORY_NAME).resolve(file));
         }
-        Files.deleteIfExists(shard.resolve(DIRECTORY));
+        Files.deleteIfExists(shardDirectory.resolve(DIRECTORY_NAME));
     }
 
-    private void requireRoom(long bytes) throws IOException {
-        long usable = space.usableBytes();
-        if (usable < bytes + MIN_FREE_BYTES) {
+    private void requireDiskSpace(long bytes) throws IOException {
+        long usableBytes = diskSpace.usableBytes();
+        if (usableBytes < bytes + MIN_FREE_BYTES) {
             throw new IOException(
                     "compacting %s needs %s MiB of free disk space, but there are %s MiB"
                             .formatted(
-                                    shard.getFileName(),
+                                    shardDirectory.getFileName(),
                                     (bytes + MIN_FREE_BYTES) >> 20,
-                                    usable >> 20));
+                                    usableBytes >> 20));
         }
     }
 
@@ -113,17 +116,17 @@ final class Compaction implements LmdbTables.Observer {
                 throw new IOException(failure);
             }
             try {
-                requireRoom(0);
-                if (position.table() < TABLES.size()) {
+                requireDiskSpace(0);
+                if (position.tableIndex() < TABLES.size()) {
                     copyRows();
                     return false;
                 }
                 if (source.isBackingUp()) {
                     return false;
                 }
-                replace();
+                replaceFile();
             } catch (IOException | UncheckedIOException e) {
-                interrupted(String.valueOf(e.getMessage()));
+                onAbort(String.valueOf(e.getMessage()));
                 throw new IOException(e.getMessage(), e);
             }
         }
@@ -133,48 +136,48 @@ final class Compaction implements LmdbTables.Observer {
     }
 
     private void copyRows() throws IOException {
-        Position[] reached = {position};
-        LmdbView view = source.compacting();
+        Position[] newPosition = {position};
+        LmdbView view = source.compactionView();
         view.open();
         try {
-            copy.write(into -> reached[0] = copyRows(view, into));
+            copy.write(transaction -> newPosition[0] = copyRows(view, transaction));
         } finally {
             view.close();
         }
-        position = reached[0];
+        position = newPosition[0];
     }
 
-    private Position copyRows(LmdbView view, LmdbTables.Changing into) {
-        ShardTable table = TABLES.get(position.table());
+    private Position copyRows(LmdbView view, LmdbTables.WriteTransaction transaction) {
+        ShardTable table = TABLES.get(position.tableIndex());
         try (SortedTables.Cursor cursor = view.cursor(table)) {
             long bytes = 0;
-            byte[] next = Arrays.copyOf(position.key(), position.key().length + 1);
-            for (boolean found = cursor.seek(next); found; found = cursor.next()) {
+            byte[] startKey = Arrays.copyOf(position.key(), position.key().length + 1);
+            for (boolean found = cursor.seek(startKey); found; found = cursor.next()) {
                 byte[] key = new byte[cursor.key().remaining()];
                 cursor.key().get(cursor.key().position(), key);
-                bytes += ROW_BYTES + key.length + cursor.value().remaining();
-                into.append(table, cursor.key(), cursor.value());
+                bytes += ROW_OVERHEAD_BYTES + key.length + cursor.value().remaining();
+                transaction.append(table, cursor.key(), cursor.value());
                 if (bytes >= STEP_BYTES) {
-                    return new Position(position.table(), key);
+                    return new Position(position.tableIndex(), key);
                 }
             }
         }
-        return new Position(position.table() + 1, new byte[0]);
+        return new Position(position.tableIndex() + 1, new byte[0]);
     }
 
-    private void replace() throws IOException {
-        move(FILES.getFirst());
+    private void replaceFile() throws IOException {
+        moveIntoShardDirectory(FILES.getFirst());
         isReplaced = true;
-        source.swap(copy);
+        source.swapEnvironments(copy);
         beforeCommit();
-        move(FILES.getLast());
-        deleteLeftovers(shard);
+        moveIntoShardDirectory(FILES.getLast());
+        deleteLeftovers(shardDirectory);
     }
 
-    private void move(String file) throws IOException {
+    private void moveIntoShardDirectory(String file) throws IOException {
         Files.move(
-                shard.resolve(DIRECTORY).resolve(file),
-                shard.resolve(file),
+                shardDirectory.resolve(DIRECTORY_NAME).resolve(file),
+                shardDirectory.resolve(file),
                 StandardCopyOption.ATOMIC_MOVE);
     }
 
@@ -182,26 +185,26 @@ final class Compaction implements LmdbTables.Observer {
     @Override
     public void beforeCommit() throws IOException {
         if (isReplaced && !isRenameSynced) {
-            DurableFile.syncDirectory(shard);
+            DurableFile.syncDirectory(shardDirectory);
             isRenameSynced = true;
-            source.observe(null);
+            source.setObserver(null);
         }
     }
 
     @Override
-    public void committed(Consumer<Transaction> changes) {
+    public void afterCommit(Consumer<Transaction> changes) {
         if (isReplaced) {
             return;
         }
         try {
-            copy.write(into -> changes.accept(new CopiedPart(into, position)));
+            copy.write(transaction -> changes.accept(new CopiedRowsFilter(transaction, position)));
         } catch (IOException e) {
-            interrupted("the copy could not be written: " + e.getMessage());
+            onAbort("the copy could not be written: " + e.getMessage());
         }
     }
 
     /** Passes on the changes of rows that are already copied. */
-    private record CopiedPart(Transaction copy, Position position) implements Transaction {
+    private record CopiedRowsFilter(Transaction copy, Position position) implements Transaction {
 
         @Override
         public void put(ShardTable table, byte[] key, byte[] bytes, int from, int length) {
@@ -222,17 +225,17 @@ final class Compaction implements LmdbTables.Observer {
     }
 
     @Override
-    public void interrupted(String reason) {
+    public void onAbort(String reason) {
         if (failure != null) {
             return;
         }
         failure = reason;
         if (!isReplaced) {
-            source.observe(null);
+            source.setObserver(null);
         }
         copy.close();
         try {
-            deleteLeftovers(shard);
+            deleteLeftovers(shardDirectory);
         } catch (IOException _) {
             // The next start deletes them.
         }

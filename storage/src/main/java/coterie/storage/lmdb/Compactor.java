@@ -51,31 +51,31 @@ public final class Compactor {
     }
 
     private void compact(LmdbShard shard) throws IOException {
-        CompactionStatus before = status;
-        long bytes = shard.tables().endBytes();
-        Compaction compaction = shard.compaction();
-        long begunNanos = System.nanoTime();
+        CompactionStatus initialStatus = status;
+        long bytesBefore = shard.tables().endBytes();
+        Compaction compaction = shard.startCompaction();
+        long stepStartNanos = System.nanoTime();
         while (!compaction.step()) {
             status =
                     new CompactionStatus(
                             true,
-                            before.shardsDone(),
+                            initialStatus.shardsDone(),
                             shards.size(),
                             compaction.copiedBytes(),
-                            before.reclaimedBytes(),
+                            initialStatus.reclaimedBytes(),
                             null);
             // Half of the time is left to the shard's own commits.
-            LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, System.nanoTime() - begunNanos));
-            begunNanos = System.nanoTime();
+            LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, System.nanoTime() - stepStartNanos));
+            stepStartNanos = System.nanoTime();
         }
-        long reclaimed = Math.max(0, bytes - shard.tables().endBytes());
+        long reclaimed = Math.max(0, bytesBefore - shard.tables().endBytes());
         status =
                 new CompactionStatus(
                         true,
-                        before.shardsDone() + 1,
+                        initialStatus.shardsDone() + 1,
                         shards.size(),
                         0,
-                        before.reclaimedBytes() + reclaimed,
+                        initialStatus.reclaimedBytes() + reclaimed,
                         null);
     }
 }

@@ -27,24 +27,24 @@ import java.util.random.RandomGenerator;
 public final class DataDirectory implements AutoCloseable {
 
     static final String SHARD_PREFIX = "shard-";
-    static final String AGREEMENT_NAME = "coterie.agreement";
-    static final String LIVES_NAME = "coterie.lives";
-    static final String ADDRESS_NAME = "coterie.address";
+    static final String METADATA_FILE_NAME = "coterie.agreement";
+    static final String RUN_HISTORY_FILE_NAME = "coterie.lives";
+    static final String ADDRESS_FILE_NAME = "coterie.address";
 
     /**
      * The part of the memory in which records of all shards may gather before they go into LMDB:
      * the half of what they take at most.
      */
-    private static final int MEMORY_PART = 8;
+    private static final int HEAP_DIVISOR = 8;
 
-    private static final long MIN_OVERLAY_BYTES = 1 << 20;
+    private static final long MIN_MEMTABLE_BYTES = 1 << 20;
 
     private final Path path;
     private volatile DirectoryLabel label;
     private final StorageSettings settings;
     private final RandomGenerator random;
     private final FileChannel lockFile;
-    private final Semaphore turns;
+    private final Semaphore writerPermits;
     private final List<LmdbShard> shards = new CopyOnWriteArrayList<>();
     private final Compactor compactor = new Compactor(shards);
 
@@ -60,7 +60,7 @@ public final class DataDirectory implements AutoCloseable {
         this.random = random;
         this.lockFile = lockFile;
         // A shard is made for each core, and its event loop wants as much of it as its writer.
-        this.turns = new Semaphore((label.shards().shards() + 1) / 2, true);
+        this.writerPermits = new Semaphore((label.shards().shards() + 1) / 2, true);
     }
 
     /**
@@ -84,11 +84,11 @@ public final class DataDirectory implements AutoCloseable {
             StorageSettings settings,
             RandomGenerator random)
             throws IOException {
-        LockedDirectory claimed = LockedDirectory.claim(path);
+        LockedDirectory lockedDirectory = LockedDirectory.acquire(path);
         try {
-            return claimed.open(cluster, node, settings, random);
+            return lockedDirectory.open(cluster, node, settings, random);
         } catch (IOException | RuntimeException e) {
-            claimed.close();
+            lockedDirectory.close();
             throw e;
         }
     }
@@ -100,12 +100,12 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Makes releases that do not know the format reject the directory. The format never falls. */
     public void raiseFormat(int format) throws IOException {
-        if (format > DirectoryLabel.FORMAT) {
+        if (format > DirectoryLabel.LATEST_FORMAT) {
             throw new IllegalArgumentException("directory format " + format + " is unknown");
         }
-        label = label.renew(path, format);
+        label = label.raiseFormat(path, format);
         if (format >= DirectoryLabel.FORMAT_WITH_DELTAS) {
-            shards.forEach(shard -> shard.engine().logDeltas());
+            shards.forEach(shard -> shard.engine().enableDeltaLogging());
         }
     }
 
@@ -117,42 +117,42 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * A number, never 0, that survives renaming the directory but not copying it file by file. It
      * is derived from the inode and creation time of the lock file, which is never written. A copy
-     * over the directory keeps it, so {@link #lives} has an identity too.
+     * over the directory keeps it, so {@link #runHistoryFile} has an identity too.
      */
     public long fileIdentity() throws IOException {
         return DurableFile.identityOf(path.resolve(LockedDirectory.LOCK_NAME));
     }
 
     /** The file for what this node knows of the cluster's agreement. */
-    public DurableFile metadataLog() {
-        return new DurableFile(path, AGREEMENT_NAME);
+    public DurableFile metadataLogFile() {
+        return new DurableFile(path, METADATA_FILE_NAME);
     }
 
     /** The file for what this node remembers of its own lives and of other members'. */
-    public DurableFile lives() {
-        return DurableFile.stamped(path, LIVES_NAME);
+    public DurableFile runHistoryFile() {
+        return DurableFile.withCopyDetection(path, RUN_HISTORY_FILE_NAME);
     }
 
     /** The file for where this node was found at its last start. */
-    public DurableFile address() {
-        return new DurableFile(path, ADDRESS_NAME);
+    public DurableFile addressFile() {
+        return new DurableFile(path, ADDRESS_FILE_NAME);
     }
 
     /** The file for when this node last forgot a deletion. */
-    public DurableFile collected() {
+    public DurableFile lastPurgeFile() {
         return new DurableFile(path, "coterie.collected");
     }
 
     /** Its open shards as they are now. From any thread, one image at a time. */
-    public DirectorySnapshot image() throws IOException {
+    public DirectorySnapshot snapshot() throws IOException {
         return DirectorySnapshot.of(path, List.copyOf(shards));
     }
 
     /** The buckets of which its open shards have records, or listed cells. From any thread. */
-    public SortedSet<String> buckets(boolean ofCells) throws IOException {
+    public SortedSet<String> buckets(boolean strongKeys) throws IOException {
         SortedSet<String> buckets = new TreeSet<>();
         for (LmdbShard shard : List.copyOf(shards)) {
-            buckets.addAll(shard.engine().buckets(ofCells));
+            buckets.addAll(shard.engine().buckets(strongKeys));
         }
         return buckets;
     }
@@ -162,7 +162,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** The release that made it, from 1. */
-    public int madeBy() {
+    public int createdByRelease() {
         return label.release();
     }
 
@@ -184,36 +184,36 @@ public final class DataDirectory implements AutoCloseable {
         if (shard < 0 || shard >= label.shards().shards()) {
             throw new IllegalArgumentException("shard " + shard + " of " + label.shards().shards());
         }
-        LmdbShard opened =
+        LmdbShard lmdbShard =
                 LmdbShard.open(
                         path.resolve(SHARD_PREFIX + shard),
                         partitioner,
                         mailbox,
-                        ofOneShard(),
-                        turns,
+                        perShardSettings(),
+                        writerPermits,
                         System::currentTimeMillis,
                         random);
         DurableFile.syncDirectory(path);
-        shards.add(opened);
+        shards.add(lmdbShard);
         if (label.format() >= DirectoryLabel.FORMAT_WITH_DELTAS) {
-            opened.engine().logDeltas();
+            lmdbShard.engine().enableDeltaLogging();
         }
-        return opened.engine();
+        return lmdbShard.engine();
     }
 
-    private StorageSettings ofOneShard() {
+    private StorageSettings perShardSettings() {
         int shards = label.shards().shards();
         long heapBytes = Runtime.getRuntime().maxMemory();
         StorageSettings.QueueBounds queue = settings.queue();
-        return settings.withHintBytes(settings.hintBytes() / shards)
+        return settings.withMaxHintBytes(settings.maxHintBytes() / shards)
                 .withQueue(queue.updates(), shareOfHeap(heapBytes, shards, queue.bytes()))
-                .withOverlayBytes(shareOfHeap(heapBytes, shards, settings.overlayBytes()));
+                .withMemtableBytes(shareOfHeap(heapBytes, shards, settings.memtableBytes()));
     }
 
     /** A shard's part of the memory, and no more than so much. */
-    static long shareOfHeap(long memoryBytes, int shards, long maxBytes) {
-        long least = Math.min(MIN_OVERLAY_BYTES, maxBytes);
-        return Math.clamp(memoryBytes / MEMORY_PART / shards, least, maxBytes);
+    static long shareOfHeap(long heapBytes, int shards, long maxBytes) {
+        long minBytes = Math.min(MIN_MEMTABLE_BYTES, maxBytes);
+        return Math.clamp(heapBytes / HEAP_DIVISOR / shards, minBytes, maxBytes);
     }
 
     /** The incarnations of the shards that are open, in the order of their opening. */
@@ -226,8 +226,8 @@ public final class DataDirectory implements AutoCloseable {
      * does: nothing is flushed or marked. The next start finds a directory that was not shut down
      * in order.
      */
-    public void abandon() throws IOException {
-        shards.forEach(LmdbShard::abandon);
+    public void simulateCrash() throws IOException {
+        shards.forEach(LmdbShard::simulateCrash);
         lockFile.close();
     }
 

@@ -35,7 +35,7 @@ record DirectoryLabel(
     static final String FILE_NAME = "coterie.folder";
 
     /** The newest format that this build reads. */
-    static final int FORMAT = 5;
+    static final int LATEST_FORMAT = 5;
 
     /** The first format whose commit log may omit the values of a previous record. */
     static final int FORMAT_WITH_DELTAS = 4;
@@ -43,13 +43,13 @@ record DirectoryLabel(
     /** The format that a directory keeps while version 0.1.0 may have to open it again. */
     static final int FORMAT_OF_FIRST_RELEASE = 2;
 
-    private static final int RELEASE = 2;
+    private static final int CURRENT_RELEASE = 2;
 
     private static final String TITLE = "coterie data folder";
 
     /** That of a directory that is made now. */
     DirectoryLabel(ClusterId cluster, NodeId node, ShardMap shards, long directoryId) {
-        this(cluster, node, shards, directoryId, FORMAT_OF_FIRST_RELEASE, RELEASE);
+        this(cluster, node, shards, directoryId, FORMAT_OF_FIRST_RELEASE, CURRENT_RELEASE);
     }
 
     /**
@@ -69,18 +69,18 @@ record DirectoryLabel(
         if (lines.size() < 2
                 || !lines.getFirst().equals(TITLE)
                 || !lines.getLast().equals(checksum(lines))) {
-            throw damaged(directory, "has a wrong checksum", null);
+            throw corruptionError(directory, "has a wrong checksum", null);
         }
         try {
             int format = Integer.parseInt(valueOf(lines, "format"));
-            if (format > FORMAT) {
+            if (format > LATEST_FORMAT) {
                 throw new DirectoryRejectedException(
                         Reason.NEWER_FORMAT,
                         directory,
                         "has format "
                                 + format
                                 + ", but this version supports only formats up to "
-                                + FORMAT);
+                                + LATEST_FORMAT);
             }
             return new DirectoryLabel(
                     new ClusterId(valueOf(lines, "cluster")),
@@ -92,31 +92,31 @@ record DirectoryLabel(
                             ? Integer.parseInt(valueOf(lines, "release"))
                             : 1);
         } catch (IllegalArgumentException e) {
-            throw damaged(directory, "is invalid (" + e.getMessage() + ")", e);
+            throw corruptionError(directory, "is invalid (" + e.getMessage() + ")", e);
         }
     }
 
     /** Gives the directory, whose label this is, that format at least. */
-    DirectoryLabel renew(Path directory, int least) throws IOException {
-        if (format >= least) {
+    DirectoryLabel raiseFormat(Path directory, int minFormat) throws IOException {
+        if (format >= minFormat) {
             return this;
         }
-        write(directory, least);
-        return new DirectoryLabel(cluster, node, shards, directoryId, least, release);
+        write(directory, minFormat);
+        return new DirectoryLabel(cluster, node, shards, directoryId, minFormat, release);
     }
 
-    private static DirectoryRejectedException damaged(
-            Path directory, String how, @Nullable Throwable e) {
-        String why =
+    private static DirectoryRejectedException corruptionError(
+            Path directory, String problem, @Nullable Throwable cause) {
+        String message =
                 "is corrupt: its file "
                         + FILE_NAME
                         + " "
-                        + how
+                        + problem
                         + "; restore the file from a backup of this directory, or start the node"
                         + " with an empty directory and let the cluster repair it";
-        return e == null
-                ? new DirectoryRejectedException(Reason.DAMAGED, directory, why)
-                : new DirectoryRejectedException(Reason.DAMAGED, directory, why, e);
+        return cause == null
+                ? new DirectoryRejectedException(Reason.CORRUPT, directory, message)
+                : new DirectoryRejectedException(Reason.CORRUPT, directory, message, cause);
     }
 
     private static String valueOf(List<String> lines, String name) {

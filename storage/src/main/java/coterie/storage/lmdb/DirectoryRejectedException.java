@@ -22,18 +22,18 @@ public final class DirectoryRejectedException extends IOException {
         /** It belongs to another node of the cluster. */
         OTHER_NODE,
         /** What it says of itself is not readable, or one of its shards is not. */
-        DAMAGED
+        CORRUPT
     }
 
     private final Reason reason;
 
-    DirectoryRejectedException(Reason reason, Path directory, String why) {
-        super("data directory " + directory + " " + why);
+    DirectoryRejectedException(Reason reason, Path directory, String problem) {
+        super("data directory " + directory + " " + problem);
         this.reason = reason;
     }
 
-    DirectoryRejectedException(Reason reason, Path directory, String why, Throwable cause) {
-        super("data directory " + directory + " " + why, cause);
+    DirectoryRejectedException(Reason reason, Path directory, String problem, Throwable cause) {
+        super("data directory " + directory + " " + problem, cause);
         this.reason = reason;
     }
 

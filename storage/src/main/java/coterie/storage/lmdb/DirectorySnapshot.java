@@ -18,56 +18,56 @@ public final class DirectorySnapshot implements AutoCloseable {
     private final List<LmdbView> views = new ArrayList<>();
 
     /** They stay open, since each further transaction would leave pages of its own. */
-    private final List<Engine.Flush> begun;
+    private final List<Engine.Flush> flushes;
 
-    private final List<LmdbTables> reserved = new ArrayList<>();
+    private final List<LmdbTables> tablesInBackup = new ArrayList<>();
 
     private DirectorySnapshot(List<LmdbShard> shards) {
-        begun = new ArrayList<>(shards.stream().map(shard -> shard.engine().flush()).toList());
+        flushes = new ArrayList<>(shards.stream().map(shard -> shard.engine().flush()).toList());
     }
 
     static DirectorySnapshot of(Path directory, List<LmdbShard> shards) throws IOException {
-        DirectorySnapshot image = new DirectorySnapshot(shards);
+        DirectorySnapshot snapshot = new DirectorySnapshot(shards);
         try {
             for (LmdbShard shard : shards) {
-                image.reserved.add(shard.tables());
+                snapshot.tablesInBackup.add(shard.tables());
                 shard.tables()
                         .beginBackup(
                                 Math.min(
                                         directory.toFile().getUsableSpace(),
                                         Math.max(1L << 36, shard.tables().endBytes())));
             }
-            LmdbShard.await(image.begun);
+            LmdbShard.awaitFlushes(snapshot.flushes);
             for (LmdbShard shard : shards) {
-                shard.tables().imaging().open();
-                image.views.add(shard.tables().imaging());
+                shard.tables().snapshotView().open();
+                snapshot.views.add(shard.tables().snapshotView());
             }
-            return image;
+            return snapshot;
         } catch (IOException | RuntimeException e) {
-            image.close();
+            snapshot.close();
             throw e;
         }
     }
 
-    public int shards() {
+    public int shardCount() {
         return views.size();
     }
 
     /** Whether a shard waits for the image to be closed; whoever reads it is to give up then. */
-    public boolean isInTheWay() {
-        return views.stream().anyMatch(LmdbView::isInTheWay);
+    public boolean isBlockingShard() {
+        return views.stream().anyMatch(LmdbView::hasWaiters);
     }
 
-    public void write(int shard, OutputStream out) throws IOException {
+    public void writeShard(int shard, OutputStream out) throws IOException {
         ShardCopy.write(views.get(shard), out);
     }
 
     @Override
     public void close() {
         views.forEach(LmdbView::close);
-        begun.forEach(Engine.Flush::close);
-        begun.clear();
-        reserved.forEach(LmdbTables::endBackup);
-        reserved.clear();
+        flushes.forEach(Engine.Flush::close);
+        flushes.clear();
+        tablesInBackup.forEach(LmdbTables::endBackup);
+        tablesInBackup.clear();
     }
 }

@@ -27,25 +27,25 @@ final class DirectorySpace implements DiskSpace {
 
     private final FileStore disk;
     private final Path file;
-    private final long bytes;
-    private boolean whole;
+    private final long reserveBytes;
+    private boolean hasReserve;
 
     /** That of this directory, its reserve whole or not. */
-    DirectorySpace(Path directory, long bytes) throws IOException {
+    DirectorySpace(Path directory, long reserveBytes) throws IOException {
         this.disk = Files.getFileStore(directory);
         this.file = directory.resolve(FILE_NAME);
-        this.bytes = bytes;
-        if (Files.exists(file) && (Files.size(file) != bytes || isOfZeros())) {
+        this.reserveBytes = reserveBytes;
+        if (Files.exists(file) && (Files.size(file) != reserveBytes || startsWithZeros())) {
             Files.delete(file);
         }
-        this.whole = bytes == 0 || Files.exists(file);
+        this.hasReserve = reserveBytes == 0 || Files.exists(file);
     }
 
     /** As earlier versions made it. */
-    private boolean isOfZeros() throws IOException {
+    private boolean startsWithZeros() throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] start = in.readNBytes(Long.BYTES);
-            return Arrays.equals(start, new byte[start.length]);
+            byte[] firstBytes = in.readNBytes(Long.BYTES);
+            return Arrays.equals(firstBytes, new byte[firstBytes.length]);
         }
     }
 
@@ -55,25 +55,25 @@ final class DirectorySpace implements DiskSpace {
     }
 
     @Override
-    public boolean isNoSpace(IOException fault) {
-        return StorageErrors.isNoSpace(fault);
+    public boolean isDiskFullError(IOException error) {
+        return StorageErrors.isNoSpace(error);
     }
 
     @Override
     public boolean hasReserve() {
-        return whole;
+        return hasReserve;
     }
 
     @Override
     public long reserveBytes() {
-        return bytes;
+        return reserveBytes;
     }
 
     @Override
     public void releaseReserve() throws IOException {
-        if (bytes > 0) {
+        if (reserveBytes > 0) {
             Files.deleteIfExists(file);
-            whole = false;
+            hasReserve = false;
         }
     }
 
@@ -87,15 +87,16 @@ final class DirectorySpace implements DiskSpace {
                         StandardOpenOption.TRUNCATE_EXISTING,
                         StandardOpenOption.WRITE)) {
             SplittableRandom random = new SplittableRandom();
-            byte[] chunk = new byte[(int) Math.min(bytes, CHUNK_BYTES)];
-            for (long left = bytes; left > 0; ) {
+            byte[] chunk = new byte[(int) Math.min(reserveBytes, CHUNK_BYTES)];
+            for (long remainingBytes = reserveBytes; remainingBytes > 0; ) {
                 random.nextBytes(chunk);
-                left -=
+                remainingBytes -=
                         channel.write(
-                                ByteBuffer.wrap(chunk, 0, (int) Math.min(left, chunk.length)));
+                                ByteBuffer.wrap(
+                                        chunk, 0, (int) Math.min(remainingBytes, chunk.length)));
             }
             channel.force(true);
-            whole = true;
+            hasReserve = true;
         } catch (IOException e) {
             Files.deleteIfExists(file);
             throw e;

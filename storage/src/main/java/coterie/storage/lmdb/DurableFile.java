@@ -22,7 +22,7 @@ import java.util.zip.CRC32C;
  */
 public final class DurableFile {
 
-    private static final String UNFINISHED = ".tmp";
+    private static final String TEMP_SUFFIX = ".tmp";
 
     /** Precedes the identity at the end of a stamped file: "identity" in ASCII. */
     private static final long STAMP_MARKER = 0x6964_656E_7469_7479L;
@@ -47,7 +47,7 @@ public final class DurableFile {
     }
 
     /** A file that ends with its own identity in the file system, for {@link #isCopy}. */
-    static DurableFile stamped(Path dir, String name) {
+    static DurableFile withCopyDetection(Path dir, String name) {
         return new DurableFile(dir, name, true);
     }
 
@@ -59,16 +59,16 @@ public final class DurableFile {
 
     /** It was read, and its checksum is right. */
     @SuppressWarnings("ArrayRecordComponent") // handed on, compared by nobody
-    public record Sound(byte[] bytes) implements Content {}
+    public record Intact(byte[] bytes) implements Content {}
 
     /** The file exists but is corrupt. */
-    public record Damaged() implements Content {}
+    public record Corrupt() implements Content {}
 
     /** Reads the file. */
     public Content read() throws IOException {
-        Content content = readWhole();
-        return content instanceof Sound(byte[] bytes) && hasStamp(bytes)
-                ? new Sound(Arrays.copyOf(bytes, bytes.length - STAMP_BYTES))
+        Content content = readWithStamp();
+        return content instanceof Intact(byte[] bytes) && hasStamp(bytes)
+                ? new Intact(Arrays.copyOf(bytes, bytes.length - STAMP_BYTES))
                 : content;
     }
 
@@ -78,7 +78,7 @@ public final class DurableFile {
      * place.
      */
     public boolean isCopy() throws IOException {
-        if (!(readWhole() instanceof Sound(byte[] bytes))) {
+        if (!(readWithStamp() instanceof Intact(byte[] bytes))) {
             return false;
         }
         Path file = dir.resolve(name);
@@ -105,21 +105,21 @@ public final class DurableFile {
         return Files.readAttributes(file, BasicFileAttributes.class).creationTime();
     }
 
-    private Content readWhole() throws IOException {
-        byte[] all;
+    private Content readWithStamp() throws IOException {
+        byte[] fileBytes;
         try {
-            all = Files.readAllBytes(dir.resolve(name));
+            fileBytes = Files.readAllBytes(dir.resolve(name));
         } catch (NoSuchFileException absent) {
             return new Absent();
         }
-        if (all.length < Integer.BYTES) {
-            return new Damaged();
+        if (fileBytes.length < Integer.BYTES) {
+            return new Corrupt();
         }
-        ByteBuffer buffer = ByteBuffer.wrap(all);
+        ByteBuffer buffer = ByteBuffer.wrap(fileBytes);
         int checksum = buffer.getInt();
         byte[] bytes = new byte[buffer.remaining()];
         buffer.get(bytes);
-        return checksum == checksum(bytes) ? new Sound(bytes) : new Damaged();
+        return checksum == checksum(bytes) ? new Intact(bytes) : new Corrupt();
     }
 
     /** Puts these bytes in the place of what the file holds. They are durable when it returns. */
@@ -175,17 +175,17 @@ public final class DurableFile {
     }
 
     private static void replace(Path dir, String name, ContentWriter contents) throws IOException {
-        Path unfinished = dir.resolve(name + UNFINISHED);
+        Path tempFile = dir.resolve(name + TEMP_SUFFIX);
         try (FileChannel file =
                 FileChannel.open(
-                        unfinished,
+                        tempFile,
                         StandardOpenOption.CREATE,
                         StandardOpenOption.TRUNCATE_EXISTING,
                         StandardOpenOption.WRITE)) {
-            contents.writeTo(unfinished, file);
+            contents.writeTo(tempFile, file);
             file.force(true);
         }
-        Files.move(unfinished, dir.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+        Files.move(tempFile, dir.resolve(name), StandardCopyOption.ATOMIC_MOVE);
         syncDirectory(dir);
     }
 

@@ -22,7 +22,7 @@ record LmdbShard(
         ShardThreads threads,
         Path directory,
         StorageSettings settings,
-        DiskSpace space) {
+        DiskSpace diskSpace) {
 
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration FLUSH_POLL_INTERVAL = Duration.ofMillis(5);
@@ -31,7 +31,7 @@ record LmdbShard(
      * Opens the shard in a directory, and starts its threads.
      *
      * @param settings whose bound for hints is this shard's part
-     * @param turns one for each of the node's writers that may work at once
+     * @param writerPermits one for each of the node's writers that may work at once
      * @param wallMillis this node's wall clock
      * @param random for incarnations; nobody may be able to predict it, nor repeat it
      * @throws DirectoryRejectedException if the shard's files are damaged
@@ -41,7 +41,7 @@ record LmdbShard(
             Partitioner partitioner,
             Mailbox mailbox,
             StorageSettings settings,
-            Semaphore turns,
+            Semaphore writerPermits,
             LongSupplier wallMillis,
             RandomGenerator random)
             throws IOException {
@@ -54,19 +54,19 @@ record LmdbShard(
                         tables,
                         key -> KeyCodec.recordKey(partitioner.of(key), key),
                         mailbox,
-                        PageFaults::anySinceAsked);
+                        PageFaults::hasFaultedSinceLastCheck);
         ShardThreads threads =
-                new ShardThreads(name, mailbox, turns, wallMillis, random, prefetcher);
+                new ShardThreads(name, mailbox, writerPermits, wallMillis, random, prefetcher);
         try {
-            DiskSpace space = new DirectorySpace(directory, settings.reserveBytes());
+            DiskSpace diskSpace = new DirectorySpace(directory, settings.reserveBytes());
             Engine engine =
                     Engine.open(
-                            new Engine.Disk(tables, SegmentFile.in(directory), space),
+                            new Engine.Disk(tables, SegmentFile.inDirectory(directory), diskSpace),
                             threads,
                             partitioner,
                             settings);
             threads.start(engine.writer());
-            return new LmdbShard(engine, tables, threads, directory, settings, space);
+            return new LmdbShard(engine, tables, threads, directory, settings, diskSpace);
         } catch (IOException | RuntimeException e) {
             tables.close();
             throw e;
@@ -74,7 +74,7 @@ record LmdbShard(
     }
 
     /** Blocks until the flushes are done. */
-    static void await(List<Engine.Flush> flushes) throws IOException {
+    static void awaitFlushes(List<Engine.Flush> flushes) throws IOException {
         long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
         for (Engine.Flush flush : flushes) {
             while (!flush.isDone()) {
@@ -87,20 +87,20 @@ record LmdbShard(
         }
     }
 
-    Compaction compaction() throws IOException {
+    Compaction startCompaction() throws IOException {
         // The tables still hold the values whose deletes are only in the commit log.
         try (Engine.Flush flush = engine.flush()) {
-            await(List.of(flush));
+            awaitFlushes(List.of(flush));
         }
-        return new Compaction(tables, directory, settings, space);
+        return new Compaction(tables, directory, settings, diskSpace);
     }
 
     /**
      * Ends as a killed process would, as far as one can from within: what is queued is dropped, and
      * the shard is not marked as cleanly shut down. Returns once its files are let go.
      */
-    void abandon() {
-        threads.abandon();
+    void simulateCrash() {
+        threads.simulateCrash();
         engine.close(() -> {});
         threads.join();
     }

@@ -38,10 +38,10 @@ final class LmdbTables implements SortedTables {
 
     private static final System.Logger LOG = System.getLogger(LmdbTables.class.getName());
 
-    private static final int VIEWS = Reader.values().length + Prefetcher.THREADS + 2;
+    private static final int VIEW_COUNT = Reader.values().length + Prefetcher.THREADS + 2;
 
     /** All views, and room for whoever looks at the directory with LMDB's own tools. */
-    private static final int MAX_READERS = VIEWS + 13;
+    private static final int MAX_READERS = VIEW_COUNT + 13;
 
     private static final int MAX_TABLES = 16;
 
@@ -49,7 +49,7 @@ final class LmdbTables implements SortedTables {
     private Env<ByteBuffer> env;
     private Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
 
-    private final Map<Reader, LmdbView> ofReaders = new EnumMap<>(Reader.class);
+    private final Map<Reader, LmdbView> viewsByReader = new EnumMap<>(Reader.class);
 
     /** All of them, that of the mailbox first. */
     private final List<LmdbView> views = new ArrayList<>();
@@ -61,7 +61,7 @@ final class LmdbTables implements SortedTables {
     private volatile long endBytes;
     private @Nullable Observer observer;
     private boolean isClosed;
-    private int backups;
+    private int activeBackups;
 
     /** Follows the commits, under the tables' monitor. */
     interface Observer {
@@ -69,10 +69,10 @@ final class LmdbTables implements SortedTables {
         /** Called before each commit, which fails if this does. */
         void beforeCommit() throws IOException;
 
-        void committed(Consumer<Transaction> changes);
+        void afterCommit(Consumer<Transaction> changes);
 
         /** A commit has failed, or the tables are being closed. */
-        void interrupted(String reason);
+        void onAbort(String reason);
     }
 
     private LmdbTables(Env<ByteBuffer> env, long mapMaxBytes) {
@@ -81,11 +81,11 @@ final class LmdbTables implements SortedTables {
         for (ShardTable table : ShardTable.values()) {
             tables.put(table, env.openDbi(table.tableName(), DbiFlags.MDB_CREATE));
         }
-        while (views.size() < VIEWS) {
+        while (views.size() < VIEW_COUNT) {
             views.add(new LmdbView(env.txnRead(), tables));
         }
         for (Reader reader : Reader.values()) {
-            ofReaders.put(reader, views.get(ofReaders.size()));
+            viewsByReader.put(reader, views.get(viewsByReader.size()));
         }
         pageBytes = env.stat().pageSize;
         mapBytes = env.info().mapSize;
@@ -103,46 +103,46 @@ final class LmdbTables implements SortedTables {
         try {
             env =
                     Env.create()
-                            .setMapSize(settings.map().initialBytes())
+                            .setMapSize(settings.mapSize().initialBytes())
                             .setMaxDbs(MAX_TABLES)
                             .setMaxReaders(MAX_READERS)
                             .open(directory.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
-            return new LmdbTables(env, settings.map().maxBytes());
+            return new LmdbTables(env, settings.mapSize().maxBytes());
         } catch (LmdbException e) {
             if (env != null) {
                 env.close();
             }
             throw new DirectoryRejectedException(
-                    Reason.DAMAGED, directory, "cannot be opened: " + StorageErrors.reason(e), e);
+                    Reason.CORRUPT, directory, "cannot be opened: " + StorageErrors.reason(e), e);
         }
     }
 
     @Override
     public LmdbView view(Reader reader) {
-        return Objects.requireNonNull(ofReaders.get(reader));
+        return Objects.requireNonNull(viewsByReader.get(reader));
     }
 
     /** For those who bring pages into memory. */
-    List<LmdbView> prefetching() {
-        return views.subList(ofReaders.size(), VIEWS - 2);
+    List<LmdbView> prefetchViews() {
+        return views.subList(viewsByReader.size(), VIEW_COUNT - 2);
     }
 
     /**
      * For a {@link DirectorySnapshot}. It is the first to be waited for, so no other reader waits
      * behind it.
      */
-    LmdbView imaging() {
+    LmdbView snapshotView() {
         return views.getLast();
     }
 
     /** For a {@link Compaction}. */
-    LmdbView compacting() {
-        return views.get(VIEWS - 2);
+    LmdbView compactionView() {
+        return views.get(VIEW_COUNT - 2);
     }
 
     /** Sets the only observer, or removes it. */
-    synchronized void observe(@Nullable Observer next) {
-        observer = next;
+    synchronized void setObserver(@Nullable Observer newObserver) {
+        observer = newObserver;
     }
 
     synchronized boolean isClosed() {
@@ -150,10 +150,10 @@ final class LmdbTables implements SortedTables {
     }
 
     /** From now on all readers use the other's environment, and the other has this one's. */
-    synchronized void swap(LmdbTables other) {
-        whileNobodyReads(() -> {
-            for (int i = 0; i < VIEWS; i++) {
-                views.get(i).swap(other.views.get(i));
+    synchronized void swapEnvironments(LmdbTables other) {
+        withAllViewsLocked(() -> {
+            for (int i = 0; i < VIEW_COUNT; i++) {
+                views.get(i).swapEnvironments(other.views.get(i));
             }
             Env<ByteBuffer> ownEnv = env;
             Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
@@ -168,49 +168,49 @@ final class LmdbTables implements SortedTables {
 
     /** Whether a backup needs the present file and its map. */
     synchronized boolean isBackingUp() {
-        return backups > 0;
+        return activeBackups > 0;
     }
 
     synchronized void endBackup() {
-        backups--;
+        activeBackups--;
     }
 
     /** Lets so many bytes be added before the map has to grow. That costs addresses alone. */
     synchronized void beginBackup(long bytes) {
-        backups++;
-        long wanted = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
-        if (wanted > mapBytes) {
-            grow(wanted);
+        activeBackups++;
+        long targetBytes = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
+        if (targetBytes > mapBytes) {
+            growMap(targetBytes);
         }
     }
 
     @Override
     public synchronized void commit(Consumer<Transaction> changes) throws IOException {
-        Observer present = observer;
-        if (present == null) {
+        Observer currentObserver = observer;
+        if (currentObserver == null) {
             write(changes::accept);
             return;
         }
-        present.beforeCommit();
+        currentObserver.beforeCommit();
         try {
             write(changes::accept);
         } catch (IOException e) {
-            present.interrupted("the shard could not write to its disk");
+            currentObserver.onAbort("the shard could not write to its disk");
             throw e;
         }
-        present.committed(changes);
+        currentObserver.afterCommit(changes);
     }
 
     /** Commits without telling the observer. */
-    synchronized void write(Consumer<Changing> changes) throws IOException {
+    synchronized void write(Consumer<WriteTransaction> changes) throws IOException {
         while (true) {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
-                changes.accept(new Changing(transaction));
+                changes.accept(new WriteTransaction(transaction));
                 transaction.commit();
                 endBytes = findEndBytes();
                 return;
             } catch (Env.MapFullException e) {
-                if (!grow()) {
+                if (!growMap()) {
                     throw new IOException("LMDB's map is full", e);
                 }
             } catch (LmdbException e) {
@@ -219,11 +219,11 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    final class Changing implements Transaction {
+    final class WriteTransaction implements Transaction {
 
         private final Txn<ByteBuffer> transaction;
 
-        Changing(Txn<ByteBuffer> transaction) {
+        WriteTransaction(Txn<ByteBuffer> transaction) {
             this.transaction = transaction;
         }
 
@@ -233,7 +233,7 @@ final class LmdbTables implements SortedTables {
 
         @Override
         public void put(ShardTable table, byte[] key, byte[] bytes, int from, int length) {
-            table(table).reserve(transaction, inKeyBuffer(key), length).put(bytes, from, length);
+            table(table).reserve(transaction, toKeyBuffer(key), length).put(bytes, from, length);
         }
 
         /** Adds a row after all others of its table, and fills pages completely. */
@@ -243,7 +243,7 @@ final class LmdbTables implements SortedTables {
 
         @Override
         public void remove(ShardTable table, byte[] key) {
-            table(table).delete(transaction, inKeyBuffer(key));
+            table(table).delete(transaction, toKeyBuffer(key));
         }
 
         @Override
@@ -252,24 +252,24 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    private ByteBuffer inKeyBuffer(byte[] key) {
+    private ByteBuffer toKeyBuffer(byte[] key) {
         return keyBuffer.clear().put(key).flip();
     }
 
     /** Makes the map larger; false if it is as large as it may be. */
-    private boolean grow() {
-        long larger = Math.min(2 * mapBytes, mapMaxBytes);
-        if (larger <= mapBytes) {
+    private boolean growMap() {
+        long newMapBytes = Math.min(2 * mapBytes, mapMaxBytes);
+        if (newMapBytes <= mapBytes) {
             return false;
         }
-        grow(larger);
-        LOG.log(System.Logger.Level.INFO, "the map has grown to " + larger + " bytes");
+        growMap(newMapBytes);
+        LOG.log(System.Logger.Level.INFO, "the map has grown to " + newMapBytes + " bytes");
         return true;
     }
 
     /** Sets the map's size. The caller has no view open; other readers are waited for. */
-    void grow(long bytes) {
-        whileNobodyReads(() -> {
+    void growMap(long bytes) {
+        withAllViewsLocked(() -> {
             env.setMapSize(bytes);
             mapBytes = bytes;
         });
@@ -279,7 +279,7 @@ final class LmdbTables implements SortedTables {
      * Runs a task while nobody looks into the map; whoever does is waited for. The mailbox is kept
      * out last, so that it does not wait for those who wait for the disk.
      */
-    void whileNobodyReads(Runnable task) {
+    void withAllViewsLocked(Runnable task) {
         views.reversed().forEach(LmdbView::lock);
         try {
             task.run();
@@ -289,14 +289,14 @@ final class LmdbTables implements SortedTables {
     }
 
     /** Damages the last byte of a row. For tests. */
-    void damage(ShardTable table, byte[] key) {
+    void corruptRow(ShardTable table, byte[] key) {
         try (Txn<ByteBuffer> transaction = env.txnWrite()) {
-            Dbi<ByteBuffer> damaged = Objects.requireNonNull(tables.get(table));
-            ByteBuffer stored = damaged.get(transaction, inKeyBuffer(key));
+            Dbi<ByteBuffer> dbi = Objects.requireNonNull(tables.get(table));
+            ByteBuffer stored = dbi.get(transaction, toKeyBuffer(key));
             byte[] bytes = new byte[stored.remaining()];
             stored.get(bytes);
             bytes[bytes.length - 1] ^= 1;
-            new Changing(transaction).put(table, key, bytes, 0, bytes.length);
+            new WriteTransaction(transaction).put(table, key, bytes, 0, bytes.length);
             transaction.commit();
         }
     }
@@ -316,13 +316,15 @@ final class LmdbTables implements SortedTables {
     }
 
     @Override
-    public TableUsage fill(Reader reader) {
+    public TableUsage usage(Reader reader) {
         LmdbView view = view(reader);
         view.open();
         try {
             long pages =
                     pages(env.stat())
-                            + tables.keySet().stream().mapToLong(t -> pages(view.stat(t))).sum();
+                            + tables.keySet().stream()
+                                    .mapToLong(table -> pages(view.stat(table)))
+                                    .sum();
             EnvInfo info = env.info();
             return new TableUsage(
                     view.stat(ShardTable.RECORDS).entries,
@@ -341,9 +343,9 @@ final class LmdbTables implements SortedTables {
     public synchronized void close() {
         isClosed = true;
         if (observer != null) {
-            observer.interrupted("the node is stopping");
+            observer.onAbort("the node is stopping");
         }
-        whileNobodyReads(() -> {
+        withAllViewsLocked(() -> {
             views.forEach(LmdbView::dispose);
             env.close();
         });

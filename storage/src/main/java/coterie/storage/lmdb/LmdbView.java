@@ -29,7 +29,7 @@ final class LmdbView implements SortedTables.View {
     private Txn<ByteBuffer> transaction;
     private Map<ShardTable, Dbi<ByteBuffer>> tables;
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(KeyCodec.MAX_HINT_BYTES);
-    private boolean isOpen = true;
+    private boolean isUsable = true;
 
     /**
      * One that is not open yet.
@@ -46,7 +46,7 @@ final class LmdbView implements SortedTables.View {
     @Override
     public void open() {
         lock.lock();
-        if (!isOpen) {
+        if (!isUsable) {
             lock.unlock();
             throw new ClosedStoreException();
         }
@@ -54,7 +54,7 @@ final class LmdbView implements SortedTables.View {
             transaction.renew();
         } catch (LmdbException e) {
             lock.unlock();
-            throw unreadable(e);
+            throw readError(e);
         }
     }
 
@@ -64,7 +64,7 @@ final class LmdbView implements SortedTables.View {
         lock.unlock();
     }
 
-    private static UncheckedIOException unreadable(LmdbException e) {
+    private static UncheckedIOException readError(LmdbException e) {
         return new UncheckedIOException(new IOException("LMDB cannot be read", e));
     }
 
@@ -77,20 +77,20 @@ final class LmdbView implements SortedTables.View {
         try {
             return table(table).get(transaction, keyBuffer.clear().put(key).flip());
         } catch (LmdbException e) {
-            throw unreadable(e);
+            throw readError(e);
         }
     }
 
     @Override
     public SortedTables.Cursor cursor(ShardTable table) {
         try {
-            return new Place(table(table).openCursor(transaction), keyBuffer);
+            return new LmdbCursor(table(table).openCursor(transaction), keyBuffer);
         } catch (LmdbException e) {
-            throw unreadable(e);
+            throw readError(e);
         }
     }
 
-    private record Place(Cursor<ByteBuffer> cursor, ByteBuffer keyBuffer)
+    private record LmdbCursor(Cursor<ByteBuffer> cursor, ByteBuffer keyBuffer)
             implements SortedTables.Cursor {
 
         @Override
@@ -103,7 +103,7 @@ final class LmdbView implements SortedTables.View {
             try {
                 return cursor.get(start.put(key).flip(), GetOp.MDB_SET_RANGE);
             } catch (LmdbException e) {
-                throw unreadable(e);
+                throw readError(e);
             }
         }
 
@@ -112,7 +112,7 @@ final class LmdbView implements SortedTables.View {
             try {
                 return cursor.next();
             } catch (LmdbException e) {
-                throw unreadable(e);
+                throw readError(e);
             }
         }
 
@@ -121,7 +121,7 @@ final class LmdbView implements SortedTables.View {
             try {
                 return seek(key) ? cursor.prev() : cursor.last();
             } catch (LmdbException e) {
-                throw unreadable(e);
+                throw readError(e);
             }
         }
 
@@ -130,7 +130,7 @@ final class LmdbView implements SortedTables.View {
             try {
                 return cursor.prev();
             } catch (LmdbException e) {
-                throw unreadable(e);
+                throw readError(e);
             }
         }
 
@@ -156,7 +156,7 @@ final class LmdbView implements SortedTables.View {
     }
 
     /** Whether the map's growth, or the shard's end, waits for this view. */
-    boolean isInTheWay() {
+    boolean hasWaiters() {
         return lock.hasQueuedThreads();
     }
 
@@ -173,7 +173,7 @@ final class LmdbView implements SortedTables.View {
      * Exchanges the environments that the two views look at. Only while both are closed and this is
      * locked.
      */
-    void swap(LmdbView other) {
+    void swapEnvironments(LmdbView other) {
         Txn<ByteBuffer> ownTransaction = transaction;
         Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
         transaction = other.transaction;
@@ -184,7 +184,7 @@ final class LmdbView implements SortedTables.View {
 
     /** Ends the transaction permanently. Only while locked. */
     void dispose() {
-        isOpen = false;
+        isUsable = false;
         transaction.renew(); // one that is reset would not be given back
         transaction.close();
     }

@@ -36,7 +36,7 @@ public final class LockedDirectory implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(LockedDirectory.class.getName());
 
     /** What Linux and macOS call the file systems whose files other machines may change. */
-    private static final Pattern REMOTE =
+    private static final Pattern REMOTE_FILE_SYSTEMS =
             Pattern.compile(
                     "nfs[0-9]*|cifs|smb[a-z0-9]*|9p|virtiofs|vboxsf|afs|afpfs|webdav|ceph|lustre|gpfs|gfs2|ocfs2|beegfs"
                             + "|fuse\\.(sshfs|rclone|davfs2?|ceph|.*gluster.*|.*s3.*|gcsfuse|juicefs|grpcfuse)");
@@ -57,12 +57,12 @@ public final class LockedDirectory implements AutoCloseable {
      * @throws DirectoryRejectedException if it is in use, damaged, or of a newer format
      * @throws IOException if it cannot be read or written
      */
-    public static LockedDirectory claim(Path path) throws IOException {
+    public static LockedDirectory acquire(Path path) throws IOException {
         Files.createDirectories(path);
         FileChannel lockFile = lock(path);
         try {
-            warnOfRemote(path);
-            return new LockedDirectory(path, labelOf(path), lockFile);
+            warnIfRemote(path);
+            return new LockedDirectory(path, readLabel(path), lockFile);
         } catch (IOException | RuntimeException e) {
             lockFile.close();
             throw e;
@@ -70,7 +70,7 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /** Whether there is a directory that version 0.1.0 created. It need not be claimed for that. */
-    public static boolean isOfFirstRelease(Path path) {
+    public static boolean isFromFirstRelease(Path path) {
         try {
             return DirectoryLabel.read(path).release() == 1;
         } catch (IOException _) {
@@ -79,7 +79,7 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /** Some containers hide where a directory is mounted, which is no reason not to use it. */
-    private static void warnOfRemote(Path path) {
+    private static void warnIfRemote(Path path) {
         String type;
         try {
             type = Files.getFileStore(path).type();
@@ -100,7 +100,7 @@ public final class LockedDirectory implements AutoCloseable {
 
     /** Whether files on a file system of this type may change behind LMDB's back. */
     static boolean isRemote(String type) {
-        return REMOTE.matcher(type).matches();
+        return REMOTE_FILE_SYSTEMS.matcher(type).matches();
     }
 
     @SuppressWarnings("StreamResourceLeak") // the channel stays open as long as the lock is to hold
@@ -124,13 +124,13 @@ public final class LockedDirectory implements AutoCloseable {
         return channel;
     }
 
-    private static @Nullable DirectoryLabel labelOf(Path path) throws IOException {
+    private static @Nullable DirectoryLabel readLabel(Path path) throws IOException {
         if (Files.exists(path.resolve(DirectoryLabel.FILE_NAME))) {
             return DirectoryLabel.read(path);
         }
         if (hasShards(path)) {
             throw new DirectoryRejectedException(
-                    Reason.DAMAGED,
+                    Reason.CORRUPT,
                     path,
                     "is corrupt: it has shards, but its file "
                             + DirectoryLabel.FILE_NAME
@@ -157,17 +157,17 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /** The file for what the node knows of the cluster's agreement. */
-    public DurableFile metadataLog() {
-        return new DurableFile(path, DataDirectory.AGREEMENT_NAME);
+    public DurableFile metadataLogFile() {
+        return new DurableFile(path, DataDirectory.METADATA_FILE_NAME);
     }
 
     /** The file for what the node remembers of its own lives and of other members'. */
-    public DurableFile lives() {
-        return DurableFile.stamped(path, DataDirectory.LIVES_NAME);
+    public DurableFile runHistoryFile() {
+        return DurableFile.withCopyDetection(path, DataDirectory.RUN_HISTORY_FILE_NAME);
     }
 
     /** Whether it has fewer shards than were made in it. They would be made again, and empty. */
-    public boolean lacksShards() {
+    public boolean hasMissingShards() {
         return label != null
                 && IntStream.range(0, label.shards().shards())
                         .anyMatch(shard ->
@@ -189,46 +189,48 @@ public final class LockedDirectory implements AutoCloseable {
             ClusterId cluster, NodeId node, StorageSettings settings, RandomGenerator random)
             throws IOException {
         NativeCode.load(path);
-        DirectoryLabel known = label;
-        if (known == null) {
-            known =
+        DirectoryLabel currentLabel = label;
+        if (currentLabel == null) {
+            currentLabel =
                     new DirectoryLabel(
                             cluster, node, new ShardMap(settings.shards()), random.nextLong());
-            known.write(path);
-        } else if (!known.cluster().equals(cluster)) {
+            currentLabel.write(path);
+        } else if (!currentLabel.cluster().equals(cluster)) {
             throw new DirectoryRejectedException(
                     Reason.OTHER_CLUSTER,
                     path,
                     "belongs to the cluster "
-                            + known.cluster()
+                            + currentLabel.cluster()
                             + ", but this node belongs to the cluster "
                             + cluster);
-        } else if (!known.node().equals(node)) {
+        } else if (!currentLabel.node().equals(node)) {
             throw new DirectoryRejectedException(
                     Reason.OTHER_NODE,
                     path,
-                    "belongs to the node " + known.node() + ", but this node is " + node);
+                    "belongs to the node " + currentLabel.node() + ", but this node is " + node);
         } else {
-            known = known.renew(path, DirectoryLabel.FORMAT_OF_FIRST_RELEASE);
+            currentLabel = currentLabel.raiseFormat(path, DirectoryLabel.FORMAT_OF_FIRST_RELEASE);
         }
-        return new DataDirectory(path, known, settings, random, lockFile);
+        return new DataDirectory(path, currentLabel, settings, random, lockFile);
     }
 
     /**
-     * Makes a shard of what {@link DirectorySnapshot#write} wrote. No node starts on the directory
-     * until it has its {@link #label}.
+     * Makes a shard of what {@link DirectorySnapshot#writeShard} wrote. No node starts on the
+     * directory until it has its {@link #label}.
      *
-     * @param isAlone see {@link ShardCopy#read}
+     * @param isSingleNodeRestore see {@link ShardCopy#restore}
      */
-    public void restore(int shard, InputStream rows, boolean isAlone) throws IOException {
+    public void restoreShard(int shard, InputStream rows, boolean isSingleNodeRestore)
+            throws IOException {
         NativeCode.load(path);
         Path directory = path.resolve(DataDirectory.SHARD_PREFIX + shard);
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1))) {
-            ShardCopy.read(rows, tables::commit, isAlone);
+            ShardCopy.restore(rows, tables::commit, isSingleNodeRestore);
         } catch (IOException | LmdbException e) {
             // A failure to enlarge the map is not wrapped.
-            if ((e instanceof LmdbException ? e : e.getCause()) instanceof LmdbException fault) {
-                throw new IOException(StorageErrors.reason(fault), e);
+            if ((e instanceof LmdbException ? e : e.getCause())
+                    instanceof LmdbException lmdbError) {
+                throw new IOException(StorageErrors.reason(lmdbError), e);
             }
             throw e;
         }
@@ -236,7 +238,8 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /** Makes a restored directory the node's. */
-    public void label(ClusterId cluster, NodeId node, int shards, int release) throws IOException {
+    public void writeLabel(ClusterId cluster, NodeId node, int shards, int release)
+            throws IOException {
         new DirectoryLabel(
                         cluster,
                         node,

@@ -29,10 +29,10 @@ final class NativeCode {
 
     static final String DIRECTORY_NAME = "native";
 
-    private static final String LMDB = "lmdb.so";
+    private static final String LMDB_FILE_NAME = "lmdb.so";
 
     /** Whether the operator has named LMDB's library, as that of the system. */
-    private static final boolean IS_GIVEN =
+    private static final boolean HAS_CUSTOM_LMDB_LIBRARY =
             System.getProperty(TargetName.LMDB_NATIVE_LIB_PROP) != null;
 
     private static boolean loaded;
@@ -45,86 +45,87 @@ final class NativeCode {
      * @throws IOException if neither the data directory nor that for temporary files allows it
      */
     static synchronized void load(Path dataDirectory) throws IOException {
-        Path within = dataDirectory.resolve(DIRECTORY_NAME);
-        IOException rejection = rejection(within);
-        if (rejection != null
-                && StorageErrors.isNoSpace(rejection)
-                && hasGivenUpReserve(dataDirectory)) {
-            rejection = rejection(within);
+        Path nativeDirectory = dataDirectory.resolve(DIRECTORY_NAME);
+        IOException failure = tryExtractLibraries(nativeDirectory);
+        if (failure != null
+                && StorageErrors.isNoSpace(failure)
+                && releaseDiskReserve(dataDirectory)) {
+            failure = tryExtractLibraries(nativeDirectory);
         }
-        if (rejection != null) {
-            remove(within);
+        if (failure != null) {
+            deleteRecursively(nativeDirectory);
         }
         if (!loaded) {
-            if (rejection == null) {
-                loadFrom(within);
+            if (failure == null) {
+                loadFrom(nativeDirectory);
             } else {
-                loadFromTemporary(rejection);
+                loadFromTemporary(failure);
             }
             loaded = true;
         }
     }
 
     /** A directory of an earlier version has no library yet. The shard makes its reserve again. */
-    private static boolean hasGivenUpReserve(Path dataDirectory) throws IOException {
+    private static boolean releaseDiskReserve(Path dataDirectory) throws IOException {
         return Files.deleteIfExists(
                 dataDirectory
                         .resolve(DataDirectory.SHARD_PREFIX + 0)
                         .resolve(DirectorySpace.FILE_NAME));
     }
 
-    private static void loadFromTemporary(IOException rejection) throws IOException {
-        Path place;
+    private static void loadFromTemporary(IOException failure) throws IOException {
+        Path directory;
         try {
-            place = Files.createTempDirectory("coterie-native-");
+            directory = Files.createTempDirectory("coterie-native-");
         } catch (IOException e) {
-            throw nowhere(rejection, e);
+            throw noUsableDirectoryError(failure, e);
         }
         try {
-            IOException second = rejection(place);
-            if (second != null) {
-                throw nowhere(rejection, second);
+            IOException tempFailure = tryExtractLibraries(directory);
+            if (tempFailure != null) {
+                throw noUsableDirectoryError(failure, tempFailure);
             }
-            loadFrom(place);
+            loadFrom(directory);
         } finally {
-            remove(place);
+            deleteRecursively(directory);
         }
     }
 
-    private static IOException nowhere(IOException within, IOException temporary) {
-        IOException nowhere =
+    private static IOException noUsableDirectoryError(
+            IOException dataDirectoryFailure, IOException tempFailure) {
+        IOException error =
                 new IOException(
                         "neither it nor "
                                 + System.getProperty("java.io.tmpdir")
                                 + " can run LMDB's native code (noexec, read-only or full); choose"
                                 + " another directory with COTERIE_JAVA_OPTS=-Djava.io.tmpdir=DIR",
-                        within);
-        nowhere.addSuppressed(temporary);
-        return nowhere;
+                        dataDirectoryFailure);
+        error.addSuppressed(tempFailure);
+        return error;
     }
 
-    private static void loadFrom(Path place) throws IOException {
-        Path lmdb = place.resolve(LMDB).toAbsolutePath();
+    private static void loadFrom(Path directory) throws IOException {
+        Path lmdb = directory.resolve(LMDB_FILE_NAME).toAbsolutePath();
         System.getProperties().putIfAbsent(TargetName.LMDB_NATIVE_LIB_PROP, lmdb.toString());
-        System.getProperties().putIfAbsent("jffi.boot.library.path", place.toString());
+        System.getProperties().putIfAbsent("jffi.boot.library.path", directory.toString());
         try {
             Meta.version();
         } catch (LinkageError e) {
-            throw new IOException("LMDB's native code cannot be loaded from " + place, e);
+            throw new IOException("LMDB's native code cannot be loaded from " + directory, e);
         }
     }
 
     /**
      * Has the files stand in a directory. Returns why they cannot be loaded from there, or null.
      */
-    private static @Nullable IOException rejection(Path place) {
+    private static @Nullable IOException tryExtractLibraries(Path directory) {
         try {
-            Files.createDirectories(place);
+            Files.createDirectories(directory);
             List<Path> files = new ArrayList<>();
-            String jffi = jffiName();
-            files.add(unpacked(jffi, place.resolve(jffi.substring(jffi.lastIndexOf('/') + 1))));
-            if (!IS_GIVEN) {
-                files.add(unpacked(lmdbName(), place.resolve(LMDB)));
+            String jffi = jffiResourceName();
+            files.add(extract(jffi, directory.resolve(jffi.substring(jffi.lastIndexOf('/') + 1))));
+            if (!HAS_CUSTOM_LMDB_LIBRARY) {
+                files.add(extract(lmdbResourceName(), directory.resolve(LMDB_FILE_NAME)));
             }
             for (Path file : files) {
                 // The system says of no file that it can be run where the disk is mounted noexec.
@@ -139,7 +140,7 @@ final class NativeCode {
     }
 
     /** Writes the file, unless this very code stands there already. */
-    private static Path unpacked(String name, Path file) throws IOException {
+    private static Path extract(String name, Path file) throws IOException {
         byte[] code;
         try (InputStream in = NativeCode.class.getResourceAsStream("/" + name)) {
             if (in == null) {
@@ -151,38 +152,38 @@ final class NativeCode {
         if (!Files.exists(file) || !Arrays.equals(code, Files.readAllBytes(file))) {
             // That of another version makes room for this one.
             Files.deleteIfExists(file);
-            Path unfinished = file.resolveSibling(file.getFileName() + ".tmp");
-            Files.write(unfinished, code);
-            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+            Path tempFile = file.resolveSibling(file.getFileName() + ".tmp");
+            Files.write(tempFile, code);
+            Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         }
         return file;
     }
 
     /** The name of what calls LMDB's code on this machine. */
-    private static String jffiName() {
-        String system = System.getProperty("os.name").split(" ", -1)[0];
-        String processor = System.getProperty("os.arch").replace("amd64", "x86_64");
-        return system.equals("Mac")
+    private static String jffiResourceName() {
+        String osName = System.getProperty("os.name").split(" ", -1)[0];
+        String architecture = System.getProperty("os.arch").replace("amd64", "x86_64");
+        return osName.equals("Mac")
                 ? "jni/Darwin/libjffi-1.2.jnilib"
-                : "jni/" + processor + "-" + system + "/" + System.mapLibraryName("jffi-1.2");
+                : "jni/" + architecture + "-" + osName + "/" + System.mapLibraryName("jffi-1.2");
     }
 
     /**
      * The name of LMDB's code for this machine. Whoever asks lmdbjava for it has settled that it
      * unpacks the code by itself, so a second copy of its class is asked.
      */
-    private static String lmdbName() throws IOException {
+    private static String lmdbResourceName() throws IOException {
         URL jar = TargetName.class.getProtectionDomain().getCodeSource().getLocation();
-        try (URLClassLoader apart =
+        try (URLClassLoader isolatedLoader =
                 new URLClassLoader(new URL[] {jar}, ClassLoader.getPlatformClassLoader())) {
-            Class<?> names = apart.loadClass(TargetName.class.getName());
-            return (String) names.getField("RESOLVED_FILENAME").get(null);
+            Class<?> targetNameClass = isolatedLoader.loadClass(TargetName.class.getName());
+            return (String) targetNameClass.getField("RESOLVED_FILENAME").get(null);
         } catch (ReflectiveOperationException | LinkageError e) {
             throw new IOException("lmdbjava does not say which native code it needs", e);
         }
     }
 
-    private static void remove(Path directory) throws IOException {
+    private static void deleteRecursively(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

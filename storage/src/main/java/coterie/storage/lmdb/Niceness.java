@@ -17,13 +17,13 @@ final class Niceness {
      * A fifth of another thread's share. A thread that gets less could fall behind, or keep the
      * whole JVM waiting for a safepoint.
      */
-    static final int BACKGROUND = 7;
+    static final int BACKGROUND_NICENESS = 7;
 
     private Niceness() {}
 
     /** Lowers the calling thread's priority permanently. Where that fails it stays as it is. */
     @SuppressWarnings("restricted") // native access is granted to all, for LMDB
-    static void yieldToClients() {
+    static void lowerThreadPriority() {
         if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {
             return;
         }
@@ -37,7 +37,7 @@ final class Niceness {
 
     private static void call(MethodHandle nice) {
         try {
-            nice.invokeExact(BACKGROUND);
+            nice.invokeExact(BACKGROUND_NICENESS);
         } catch (Throwable e) {
             throw new AssertionError("a call of nice throws nothing", e);
         }

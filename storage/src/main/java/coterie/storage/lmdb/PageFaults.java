@@ -23,17 +23,18 @@ final class PageFaults {
     private static final int RUSAGE_THREAD = 1;
 
     /** Of struct rusage, where a long has 64 bits. */
-    private static final long USAGE_BYTES = 144;
+    private static final long RUSAGE_BYTES = 144;
 
     /** Where {@code ru_majflt} begins in it. */
-    private static final long MAJOR_FAULTS = 72;
+    private static final long MAJOR_FAULTS_OFFSET = 72;
 
     private static final @Nullable MethodHandle GETRUSAGE = getrusage();
 
-    private static final ThreadLocal<PageFaults> OWN = ThreadLocal.withInitial(PageFaults::new);
+    private static final ThreadLocal<PageFaults> PER_THREAD =
+            ThreadLocal.withInitial(PageFaults::new);
 
-    private final MemorySegment usage = Arena.ofAuto().allocate(USAGE_BYTES, Long.BYTES);
-    private long known;
+    private final MemorySegment usage = Arena.ofAuto().allocate(RUSAGE_BYTES, Long.BYTES);
+    private long faultCount;
 
     private PageFaults() {}
 
@@ -63,11 +64,11 @@ final class PageFaults {
      * Whether the calling thread had to wait since it last asked, or may have where the system does
      * not tell. Takes less than a microsecond.
      */
-    static boolean anySinceAsked() {
-        return GETRUSAGE == null || OWN.get().areMore(GETRUSAGE);
+    static boolean hasFaultedSinceLastCheck() {
+        return GETRUSAGE == null || PER_THREAD.get().hasCountIncreased(GETRUSAGE);
     }
 
-    private boolean areMore(MethodHandle getrusage) {
+    private boolean hasCountIncreased(MethodHandle getrusage) {
         int status;
         try {
             status = (int) getrusage.invokeExact(RUSAGE_THREAD, usage);
@@ -77,8 +78,8 @@ final class PageFaults {
         if (status != 0) {
             return true;
         }
-        long before = known;
-        known = usage.get(ValueLayout.JAVA_LONG, MAJOR_FAULTS);
-        return known > before;
+        long previousCount = faultCount;
+        faultCount = usage.get(ValueLayout.JAVA_LONG, MAJOR_FAULTS_OFFSET);
+        return faultCount > previousCount;
     }
 }

@@ -3,7 +3,7 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.core.ClosedStoreException;
-import coterie.storage.core.EngineRuntime.Lookup;
+import coterie.storage.core.EngineRuntime.PointRead;
 import coterie.storage.table.ShardTable;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -36,66 +36,66 @@ final class Prefetcher {
     static final int THREADS = 8;
 
     /** The most that wait for one of the threads; beyond, a read is made where it is. */
-    static final int MAX_WAITING = 1_024;
+    static final int MAX_QUEUED_READS = 1_024;
 
     /**
      * What takes longer may not have found its pages in memory: found there, 2 to 10 µs, and its
      * bytes.
      */
-    static final long SLOW_NANOS = 100_000;
+    static final long SLOW_READ_NANOS = 100_000;
 
     /** What each byte of a value may take besides, to be checked and copied. */
-    static final long NANOS_A_BYTE = 1;
+    static final long NANOS_PER_BYTE = 1;
 
     /** So many quick ones in a row let reads be made at once again. */
-    static final int WARY = 64;
+    static final int FAST_READS_TO_STOP = 64;
 
     /**
      * So many quick ones in a row make a slow one forgotten. Another one before is not by chance: a
      * page that nobody read for long, or, where the system does not tell, a thread that had to
      * leave its core.
      */
-    static final int FORGOTTEN = 256;
+    static final int SLOW_READ_WINDOW = 256;
 
     private static final System.Logger LOG = System.getLogger(Prefetcher.class.getName());
 
     private static final int PAGE_BYTES = 4096;
     private static final long IDLE_SECONDS = 10;
 
-    private final Function<Key, byte[]> recordKeys;
+    private final Function<Key, byte[]> keyEncoder;
     private final Mailbox mailbox;
-    private final BooleanSupplier hasWaited;
+    private final BooleanSupplier hasPageFaulted;
     private final BlockingQueue<LmdbView> views;
     private final ThreadPoolExecutor threads;
 
     /** Of no use to anyone, but for the JIT compiler, which might leave out what nobody needs. */
     @SuppressWarnings("unused")
-    private volatile int touched;
+    private volatile int blackhole;
 
     /** How many quick reads it still takes to forget the slow ones. */
-    private final AtomicInteger memory = new AtomicInteger();
+    private final AtomicInteger fastReadCountdown = new AtomicInteger();
 
     /**
-     * @param recordKeys the key of a record in its table
-     * @param hasWaited whether the calling thread had to wait for the disk since it last asked
+     * @param keyEncoder the key of a record in its table
+     * @param hasPageFaulted whether the calling thread had to wait for the disk since it last asked
      */
     Prefetcher(
             String name,
             LmdbTables tables,
-            Function<Key, byte[]> recordKeys,
+            Function<Key, byte[]> keyEncoder,
             Mailbox mailbox,
-            BooleanSupplier hasWaited) {
-        this.recordKeys = recordKeys;
+            BooleanSupplier hasPageFaulted) {
+        this.keyEncoder = keyEncoder;
         this.mailbox = mailbox;
-        this.hasWaited = hasWaited;
-        this.views = new ArrayBlockingQueue<>(THREADS, false, tables.prefetching());
+        this.hasPageFaulted = hasPageFaulted;
+        this.views = new ArrayBlockingQueue<>(THREADS, false, tables.prefetchViews());
         threads =
                 new ThreadPoolExecutor(
                         THREADS,
                         THREADS,
                         IDLE_SECONDS,
                         TimeUnit.SECONDS,
-                        new LinkedBlockingQueue<>(MAX_WAITING),
+                        new LinkedBlockingQueue<>(MAX_QUEUED_READS),
                         Thread.ofPlatform().daemon().name(name + "-prefetcher-", 0).factory());
         threads.allowCoreThreadTimeOut(true);
     }
@@ -105,60 +105,65 @@ final class Prefetcher {
      *
      * @param listener not called if it cannot be answered
      */
-    <T> void read(Lookup<T> lookup, Consumer<T> listener) {
-        if (isWary()
-                && isLeftToThreads(
+    <T> void read(PointRead<T> lookup, Consumer<T> listener) {
+        if (isPrefetching()
+                && tryPrefetch(
                         lookup.table(),
-                        recordKeys.apply(lookup.key()),
-                        () -> mailbox.post(() -> answer(lookup.read().get(), listener)))) {
+                        keyEncoder.apply(lookup.key()),
+                        () -> mailbox.post(() -> notifyIfPresent(lookup.read().get(), listener)))) {
             return;
         }
-        long begun = System.nanoTime();
-        T found = lookup.read().get();
-        took(System.nanoTime() - begun, found == null ? 0 : lookup.sizeBytes().applyAsLong(found));
-        answer(found, listener);
+        long startNanos = System.nanoTime();
+        T result = lookup.read().get();
+        recordReadTime(
+                System.nanoTime() - startNanos,
+                result == null ? 0 : lookup.sizeBytes().applyAsLong(result));
+        notifyIfPresent(result, listener);
     }
 
     /**
      * Brings in a record that the writer will read, since it would wait for those of a group one
      * after the other.
      */
-    void expect(Key key) {
-        if (isWary()) {
-            boolean _ = isLeftToThreads(ShardTable.RECORDS, recordKeys.apply(key), () -> {});
+    void prefetchForWrite(Key key) {
+        if (isPrefetching()) {
+            boolean _ = tryPrefetch(ShardTable.RECORDS, keyEncoder.apply(key), () -> {});
         }
     }
 
-    private static <T> void answer(@Nullable T found, Consumer<T> listener) {
-        if (found != null) {
-            listener.accept(found);
+    private static <T> void notifyIfPresent(@Nullable T result, Consumer<T> listener) {
+        if (result != null) {
+            listener.accept(result);
         }
     }
 
     /** Whether what is to be read may have to come from the disk. */
-    boolean isWary() {
-        return memory.get() > FORGOTTEN;
+    boolean isPrefetching() {
+        return fastReadCountdown.get() > SLOW_READ_WINDOW;
     }
 
     /**
      * To look so many bytes up took the calling thread so long, and nothing had been prefetched for
      * it.
      */
-    void took(long nanos, long bytes) {
-        if (nanos - bytes * NANOS_A_BYTE >= SLOW_NANOS && hasWaited.getAsBoolean()) {
-            memory.set(memory.get() > 0 ? FORGOTTEN + WARY : FORGOTTEN);
-        } else if (memory.get() > 0) {
-            memory.decrementAndGet();
+    void recordReadTime(long nanos, long bytes) {
+        if (nanos - bytes * NANOS_PER_BYTE >= SLOW_READ_NANOS && hasPageFaulted.getAsBoolean()) {
+            fastReadCountdown.set(
+                    fastReadCountdown.get() > 0
+                            ? SLOW_READ_WINDOW + FAST_READS_TO_STOP
+                            : SLOW_READ_WINDOW);
+        } else if (fastReadCountdown.get() > 0) {
+            fastReadCountdown.decrementAndGet();
         }
     }
 
-    private boolean isLeftToThreads(ShardTable table, byte[] recordKey, Runnable then) {
+    private boolean tryPrefetch(ShardTable table, byte[] recordKey, Runnable onLoaded) {
         try {
             threads.execute(() -> {
                 try {
-                    fetch(table, recordKey);
+                    loadPages(table, recordKey);
                 } finally {
-                    then.run(); // what went wrong there goes wrong here, and is told
+                    onLoaded.run(); // what went wrong there goes wrong here, and is told
                 }
             });
             return true;
@@ -167,36 +172,36 @@ final class Prefetcher {
         }
     }
 
-    private void fetch(ShardTable table, byte[] recordKey) {
-        LmdbView own = views.remove(); // there are as many as threads
-        long begun = System.nanoTime();
+    private void loadPages(ShardTable table, byte[] recordKey) {
+        LmdbView view = views.remove(); // there are as many as threads
+        long startNanos = System.nanoTime();
         try {
-            own.open();
+            view.open();
             try {
-                ByteBuffer stored = own.get(table, recordKey);
+                ByteBuffer stored = view.get(table, recordKey);
                 if (stored != null) {
-                    touch(stored);
+                    touchPages(stored);
                 }
             } finally {
-                own.close();
+                view.close();
             }
         } catch (ClosedStoreException _) {
             return; // the read finds out
         } catch (UncheckedIOException e) {
             LOG.log(System.Logger.Level.DEBUG, "could not be prefetched", e);
         } finally {
-            views.add(own);
+            views.add(view);
         }
-        took(System.nanoTime() - begun, 0);
+        recordReadTime(System.nanoTime() - startNanos, 0);
     }
 
     /** A value of several pages is read from as many. */
-    private void touch(ByteBuffer stored) {
+    private void touchPages(ByteBuffer stored) {
         int sum = 0;
-        for (int at = 0; at < stored.limit(); at += PAGE_BYTES) {
-            sum += stored.get(at);
+        for (int offset = 0; offset < stored.limit(); offset += PAGE_BYTES) {
+            sum += stored.get(offset);
         }
-        touched = sum;
+        blackhole = sum;
     }
 
     /** Nothing is prefetched any more; reads that wait for it are not made. */

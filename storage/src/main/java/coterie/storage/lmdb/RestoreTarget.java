@@ -24,7 +24,7 @@ public final class RestoreTarget implements AutoCloseable {
     private static final String MARKER_NAME = "restore.unfinished";
 
     /** What is not data. The Kubernetes start script writes pod-id. */
-    private static final Set<String> IGNORED =
+    private static final Set<String> IGNORED_FILES =
             Set.of(
                     "lost+found",
                     "pod-id",
@@ -46,7 +46,7 @@ public final class RestoreTarget implements AutoCloseable {
         boolean isUnfinished = Files.exists(path.resolve(MARKER_NAME));
         for (Path file : Files.exists(path) ? files(path) : List.<Path>of()) {
             String name = String.valueOf(file.getFileName());
-            if (!IGNORED.contains(name) && !(isUnfinished && isWrittenByRestore(name))) {
+            if (!IGNORED_FILES.contains(name) && !(isUnfinished && isWrittenByRestore(name))) {
                 throw new IOException(
                         path + " is not empty: it contains " + name + "; nothing was overwritten");
             }
@@ -74,7 +74,7 @@ public final class RestoreTarget implements AutoCloseable {
 
     private static boolean isWrittenByRestore(String name) {
         return name.startsWith(DataDirectory.SHARD_PREFIX)
-                || name.startsWith(DataDirectory.AGREEMENT_NAME)
+                || name.startsWith(DataDirectory.METADATA_FILE_NAME)
                 || name.startsWith(DirectoryLabel.FILE_NAME + ".");
     }
 
@@ -86,8 +86,8 @@ public final class RestoreTarget implements AutoCloseable {
         for (Path file : files(path)) {
             if (isWrittenByRestore(String.valueOf(file.getFileName()))) {
                 try (Stream<Path> tree = Files.walk(file)) {
-                    for (Path one : tree.sorted(Comparator.reverseOrder()).toList()) {
-                        Files.delete(one);
+                    for (Path entry : tree.sorted(Comparator.reverseOrder()).toList()) {
+                        Files.delete(entry);
                     }
                 }
             }

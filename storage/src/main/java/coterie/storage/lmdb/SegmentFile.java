@@ -1,7 +1,7 @@
 package coterie.storage.lmdb;
 
 import coterie.storage.log.Segment;
-import coterie.storage.log.Segments;
+import coterie.storage.log.SegmentStore;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 final class SegmentFile implements Segment {
 
     private static final String PREFIX = "log-";
-    static final long USUAL_BYTES = 4L << 20;
+    static final long DEFAULT_SEGMENT_BYTES = 4L << 20;
     private static final int CHUNK_BYTES = 1 << 20;
 
     private final Path file;
@@ -31,11 +31,11 @@ final class SegmentFile implements Segment {
     }
 
     /** Those of the shard in a directory. */
-    static Segments in(Path dir) {
-        return new Segments() {
+    static SegmentStore inDirectory(Path dir) {
+        return new SegmentStore() {
             @Override
             public long segmentBytes() {
-                return USUAL_BYTES;
+                return DEFAULT_SEGMENT_BYTES;
             }
 
             @Override
@@ -51,21 +51,21 @@ final class SegmentFile implements Segment {
     }
 
     private static List<Segment> openAll(Path dir) throws IOException {
-        List<Segment> opened = new ArrayList<>();
+        List<Segment> segments = new ArrayList<>();
         try (Stream<Path> files = Files.list(dir)) {
-            for (Path file : files.filter(SegmentFile::isOne).sorted().toList()) {
-                opened.add(open(file));
+            for (Path file : files.filter(SegmentFile::isSegmentFile).sorted().toList()) {
+                segments.add(open(file));
             }
-            return opened;
+            return segments;
         } catch (IOException e) {
-            for (Segment segment : opened) {
+            for (Segment segment : segments) {
                 segment.close();
             }
             throw e;
         }
     }
 
-    private static boolean isOne(Path file) {
+    private static boolean isSegmentFile(Path file) {
         return file.getFileName().toString().matches(PREFIX + "\\d{1,9}");
     }
 
@@ -90,9 +90,9 @@ final class SegmentFile implements Segment {
                         StandardOpenOption.WRITE);
         try {
             ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(bytes, CHUNK_BYTES));
-            for (long at = 0; at < bytes; ) {
-                int length = (int) Math.min(bytes - at, zeros.capacity());
-                at += channel.write(zeros.clear().limit(length), at);
+            for (long offset = 0; offset < bytes; ) {
+                int length = (int) Math.min(bytes - offset, zeros.capacity());
+                offset += channel.write(zeros.clear().limit(length), offset);
             }
             channel.force(true);
             try (FileChannel directory = FileChannel.open(dir, StandardOpenOption.READ)) {
@@ -108,10 +108,13 @@ final class SegmentFile implements Segment {
 
     /** Piece by piece, since Java keeps a copy of the largest one. */
     @Override
-    public void write(byte[] entry, int length, long at) throws IOException {
-        for (int done = 0; done < length; ) {
-            int piece = Math.min(length - done, CHUNK_BYTES);
-            done += channel.write(ByteBuffer.wrap(entry, done, piece), at + done);
+    public void write(byte[] entry, int length, long offset) throws IOException {
+        for (int writtenBytes = 0; writtenBytes < length; ) {
+            int chunkBytes = Math.min(length - writtenBytes, CHUNK_BYTES);
+            writtenBytes +=
+                    channel.write(
+                            ByteBuffer.wrap(entry, writtenBytes, chunkBytes),
+                            offset + writtenBytes);
         }
         sync();
     }
@@ -122,10 +125,10 @@ final class SegmentFile implements Segment {
     }
 
     @Override
-    public ByteBuffer read(long at, int length) throws IOException {
+    public ByteBuffer read(long offset, int length) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(length);
         while (buffer.hasRemaining()) {
-            if (channel.read(buffer, at + buffer.position()) < 0) {
+            if (channel.read(buffer, offset + buffer.position()) < 0) {
                 throw new EOFException(file + " ends early");
             }
         }
@@ -133,7 +136,7 @@ final class SegmentFile implements Segment {
     }
 
     @Override
-    public long bytes() {
+    public long sizeBytes() {
         return bytes;
     }
 

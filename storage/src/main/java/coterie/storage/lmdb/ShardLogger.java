@@ -19,18 +19,18 @@ record ShardLogger(String shard, System.Logger log) implements System.Logger {
     @Override
     public void log(
             Level level,
-            @Nullable ResourceBundle words,
+            @Nullable ResourceBundle bundle,
             String message,
             @Nullable Throwable thrown) {
-        log.log(level, words, shard + ": " + message, thrown);
+        log.log(level, bundle, shard + ": " + message, thrown);
     }
 
     @Override
     public void log(
             Level level,
-            @Nullable ResourceBundle words,
+            @Nullable ResourceBundle bundle,
             String message,
             @Nullable Object @Nullable ... parameters) {
-        log.log(level, words, shard + ": " + message, parameters);
+        log.log(level, bundle, shard + ": " + message, parameters);
     }
 }

@@ -36,107 +36,107 @@ final class ShardThreads implements EngineRuntime {
 
     private final String name;
     private final Mailbox mailbox;
-    private final Semaphore turns;
+    private final Semaphore writerPermits;
     private final LongSupplier wallMillis;
     private final RandomGenerator random;
     private final System.Logger log;
     private final Prefetcher prefetcher;
-    private final ExecutorService committing;
-    private final ThreadPoolExecutor reading;
+    private final ExecutorService commitExecutor;
+    private final ThreadPoolExecutor scanExecutor;
     private final Queue<Runnable> urgentReads = new LinkedBlockingQueue<>();
-    private final Semaphore woken = new Semaphore(0);
-    private final CountDownLatch closing = new CountDownLatch(1);
-    private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
-    private volatile Runnable release = () -> {};
-    private volatile boolean abandoned;
+    private final Semaphore wakeSignal = new Semaphore(0);
+    private final CountDownLatch closeRequested = new CountDownLatch(1);
+    private final CompletableFuture<@Nullable Void> terminated = new CompletableFuture<>();
+    private volatile Runnable releaseResources = () -> {};
+    private volatile boolean isCrashSimulated;
 
     /**
      * None of them runs yet but on demand.
      *
-     * @param turns one for each of the node's writers that may work at once: while another one
-     *     works, more gathers for this one, and shares a sync
+     * @param writerPermits one for each of the node's writers that may work at once: while another
+     *     one works, more gathers for this one, and shares a sync
      */
     ShardThreads(
             String name,
             Mailbox mailbox,
-            Semaphore turns,
+            Semaphore writerPermits,
             LongSupplier wallMillis,
             RandomGenerator random,
             Prefetcher prefetcher) {
         this.name = name;
         this.mailbox = mailbox;
-        this.turns = turns;
+        this.writerPermits = writerPermits;
         this.wallMillis = wallMillis;
         this.random = random;
         this.prefetcher = prefetcher;
         this.log = new ShardLogger(name, System.getLogger(Engine.class.getName()));
-        committing = Executors.newSingleThreadExecutor(named("-drain"));
-        committing.execute(Niceness::yieldToClients);
-        reading =
+        commitExecutor = Executors.newSingleThreadExecutor(threadFactory("-drain"));
+        commitExecutor.execute(Niceness::lowerThreadPriority);
+        scanExecutor =
                 new ThreadPoolExecutor(
                         1,
                         1,
                         0,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(MAX_WAITING_READS),
-                        named("-reader"));
+                        threadFactory("-reader"));
     }
 
-    private ThreadFactory named(String what) {
-        return Thread.ofPlatform().daemon().name(name + what).factory();
+    private ThreadFactory threadFactory(String suffix) {
+        return Thread.ofPlatform().daemon().name(name + suffix).factory();
     }
 
     /** Starts the writer's thread. */
     void start(Writer writer) {
-        named("-writer").newThread(() -> write(writer)).start();
+        threadFactory("-writer").newThread(() -> runWriter(writer)).start();
     }
 
-    private void write(Writer writer) {
+    private void runWriter(Writer writer) {
         try {
-            while (!writer.isFinished() && !abandoned) {
-                await(writer);
-                turns.acquire();
+            while (!writer.isFinished() && !isCrashSimulated) {
+                awaitWork(writer);
+                writerPermits.acquire();
                 try {
-                    long begun = System.nanoTime();
-                    boolean syncs = writer.begin();
-                    prefetcher.took(System.nanoTime() - begun, 0);
-                    if (syncs) {
+                    long startNanos = System.nanoTime();
+                    boolean needsSync = writer.applyQueued();
+                    prefetcher.recordReadTime(System.nanoTime() - startNanos, 0);
+                    if (needsSync) {
                         writer.sync();
                     }
                 } finally {
-                    turns.release();
+                    writerPermits.release();
                 }
-                writer.proceed();
+                writer.runMaintenance();
             }
-            if (!abandoned) {
+            if (!isCrashSimulated) {
                 writer.finish();
             }
         } catch (InterruptedException | IOException | RuntimeException | Error e) {
             writer.stop(e);
         }
-        end();
+        shutDown();
     }
 
     /** Whoever wakes the writer after it was asked how long to wait ends the wait. */
-    private void await(Writer writer) throws InterruptedException {
-        woken.drainPermits();
+    private void awaitWork(Writer writer) throws InterruptedException {
+        wakeSignal.drainPermits();
         long nanos = writer.waitNanos();
         if (nanos > 0) {
-            boolean _ = woken.tryAcquire(nanos, TimeUnit.NANOSECONDS);
+            boolean _ = wakeSignal.tryAcquire(nanos, TimeUnit.NANOSECONDS);
         }
     }
 
-    private void end() {
+    private void shutDown() {
         try {
-            closing.await();
+            closeRequested.await();
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         prefetcher.close();
-        reading.close();
-        committing.close();
-        release.run();
-        ended.complete(null);
+        scanExecutor.close();
+        commitExecutor.close();
+        releaseResources.run();
+        terminated.complete(null);
     }
 
     @Override
@@ -160,13 +160,13 @@ final class ShardThreads implements EngineRuntime {
     }
 
     @Override
-    public System.Logger log() {
+    public System.Logger logger() {
         return log;
     }
 
     @Override
     public void wakeWriter() {
-        woken.release();
+        wakeSignal.release();
     }
 
     @Override
@@ -175,18 +175,18 @@ final class ShardThreads implements EngineRuntime {
     }
 
     @Override
-    public void expect(Key key) {
-        prefetcher.expect(key);
+    public void prefetch(Key key) {
+        prefetcher.prefetchForWrite(key);
     }
 
     @Override
-    public Commit commit(EngineRuntime.Work work) {
+    public Commit startCommit(EngineRuntime.DiskTask work) {
         FutureTask<@Nullable Void> task =
                 new FutureTask<>(() -> {
                     work.run();
                     return null;
                 });
-        committing.execute(() -> {
+        commitExecutor.execute(() -> {
             task.run();
             wakeWriter();
         });
@@ -198,17 +198,17 @@ final class ShardThreads implements EngineRuntime {
 
             @Override
             public void await() throws IOException {
-                ended(task);
+                awaitCommit(task);
             }
         };
     }
 
-    private static void ended(Future<@Nullable Void> commit) throws IOException {
+    private static void awaitCommit(Future<@Nullable Void> commit) throws IOException {
         try {
             commit.get();
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof IOException fault) {
-                throw fault;
+            if (e.getCause() instanceof IOException cause) {
+                throw cause;
             }
             throw new IllegalStateException(e.getCause());
         } catch (InterruptedException e) {
@@ -218,12 +218,12 @@ final class ShardThreads implements EngineRuntime {
     }
 
     @Override
-    public boolean readMuch(boolean isUrgent, Runnable task) {
+    public boolean submitBackgroundRead(boolean isUrgent, Runnable task) {
         if (isUrgent) {
             urgentReads.add(task);
         }
         try {
-            reading.execute(() -> {
+            scanExecutor.execute(() -> {
                 runUrgentReads();
                 if (!isUrgent) {
                     task.run();
@@ -238,7 +238,7 @@ final class ShardThreads implements EngineRuntime {
 
     /** Runs only those that are already waiting, so that clients cannot starve repair. */
     private void runUrgentReads() {
-        for (int left = urgentReads.size(); left > 0; left--) {
+        for (int remaining = urgentReads.size(); remaining > 0; remaining--) {
             Runnable read = urgentReads.poll();
             if (read != null) {
                 read.run();
@@ -247,29 +247,29 @@ final class ShardThreads implements EngineRuntime {
     }
 
     @Override
-    public <T> void read(Lookup<T> lookup, Consumer<T> listener) {
+    public <T> void read(PointRead<T> lookup, Consumer<T> listener) {
         prefetcher.read(lookup, listener);
     }
 
     @Override
-    public void close(Runnable last, Runnable closed) {
-        release = last;
-        closing.countDown();
-        CompletableFuture<Void> _ = ended.thenRun(() -> mailbox.post(closed));
+    public void close(Runnable cleanup, Runnable onClosed) {
+        releaseResources = cleanup;
+        closeRequested.countDown();
+        CompletableFuture<Void> _ = terminated.thenRun(() -> mailbox.post(onClosed));
     }
 
     /** Has the writer end where it is, as far as one can from within. */
-    void abandon() {
-        abandoned = true;
+    void simulateCrash() {
+        isCrashSimulated = true;
     }
 
     /** Returns once all threads have ended. */
     void join() {
-        ended.join();
+        terminated.join();
     }
 
     /** Runs a task before any further commit to LMDB. For tests. */
-    void beforeCommits(Runnable task) {
-        committing.execute(task);
+    void runOnCommitThread(Runnable task) {
+        commitExecutor.execute(task);
     }
 }

@@ -33,19 +33,20 @@ final class StorageErrors {
 
     /** Whether it will pass once there is room. */
     static boolean isNoSpace(IOException e) {
-        if (e.getCause() instanceof LmdbException fault) {
-            return isNoSpace(fault);
+        if (e.getCause() instanceof LmdbException lmdbError) {
+            return isNoSpace(lmdbError);
         }
         String message = e.getMessage();
         return message != null
-                && (message.contains(words(NO_SPACE)) || message.contains(words(QUOTA_EXCEEDED)));
+                && (message.contains(strerror(NO_SPACE))
+                        || message.contains(strerror(QUOTA_EXCEEDED)));
     }
 
     private static boolean isNoSpace(LmdbException e) {
         return e instanceof Env.MapFullException
-                || (e instanceof LmdbNativeException fault
-                        && (fault.getResultCode() == NO_SPACE
-                                || fault.getResultCode() == QUOTA_EXCEEDED));
+                || (e instanceof LmdbNativeException lmdbError
+                        && (lmdbError.getResultCode() == NO_SPACE
+                                || lmdbError.getResultCode() == QUOTA_EXCEEDED));
     }
 
     /** The cause for an operator, without LMDB's codes. */
@@ -53,7 +54,7 @@ final class StorageErrors {
         if (e instanceof Env.MapFullException) {
             return "the shard has reached its maximum size";
         }
-        int code = e instanceof LmdbNativeException fault ? fault.getResultCode() : 0;
+        int code = e instanceof LmdbNativeException lmdbError ? lmdbError.getResultCode() : 0;
         return switch (code) {
             case IO_ERROR -> "the disk failed, or a quota or file size limit cut a write short";
             case NO_MEMORY -> "there is not enough memory or address space (see ulimit -v)";
@@ -62,7 +63,7 @@ final class StorageErrors {
             case QUOTA_EXCEEDED -> "the disk quota is used up";
             default ->
                     code > 0
-                            ? words(code)
+                            ? strerror(code)
                             : "the shard's files are corrupt or of an unknown format";
         };
     }
@@ -72,18 +73,18 @@ final class StorageErrors {
      * tell an error by them alone.
      */
     @SuppressWarnings("restricted") // strerror(3) takes a number, and its text is never freed
-    private static String words(int error) {
+    private static String strerror(int errno) {
         Linker linker = Linker.nativeLinker();
         MethodHandle strerror =
                 linker.downcallHandle(
                         linker.defaultLookup().findOrThrow("strerror"),
                         FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT));
         try {
-            MemorySegment text = (MemorySegment) strerror.invokeExact(error);
+            MemorySegment text = (MemorySegment) strerror.invokeExact(errno);
             return text.reinterpret(Long.MAX_VALUE)
                     .getString(0, Charset.forName(System.getProperty("sun.jnu.encoding")));
         } catch (Throwable e) {
-            throw new IllegalStateException("the system has no words for its error " + error, e);
+            throw new IllegalStateException("the system has no words for its error " + errno, e);
         }
     }
 }

@@ -1,7 +1,7 @@
 package coterie.storage.log;
 
 import coterie.storage.binary.Output;
-import coterie.storage.log.Tail.Place;
+import coterie.storage.log.LogTail.Location;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -22,40 +22,40 @@ import org.jspecify.annotations.Nullable;
 public final class CommitLog implements AutoCloseable {
 
     /** The most that segments without a needed entry take, unless more is to be kept. */
-    public static final long USUAL_SPARE_BYTES = 64L << 20;
+    public static final long DEFAULT_SPARE_BYTES = 64L << 20;
 
     /** What an idle shard keeps of them, because deletes on a full disk need a log too. */
     public static final long IDLE_SPARE_BYTES = 16L << 20;
 
     /** Beyond this, the memory of a draft is given back, unless more is to be kept. */
-    private static final long USUAL_DRAFT_BYTES = 1 << 20;
+    private static final long DEFAULT_MAX_BUFFER_BYTES = 1 << 20;
 
-    private final Segments place;
+    private final SegmentStore segmentStore;
     private final List<Segment> segments;
 
     /** By the index of a segment, the number of the last entry in it. */
-    private final Map<Integer, Long> last = new TreeMap<>();
+    private final Map<Integer, Long> lastEntryBySegment = new TreeMap<>();
 
-    private Output draft = new Output(1 << 16);
-    private @Nullable Segment current;
-    private long at;
-    private long run;
+    private Output entryBuffer = new Output(1 << 16);
+    private @Nullable Segment currentSegment;
+    private long writeOffset;
+    private long runId;
     private int attempts;
 
     /** Nobody needs the entries up to this number; below 0 until that is known. */
-    private long needless = -1;
+    private long releasedUpTo = -1;
 
-    private long spareBytes = USUAL_SPARE_BYTES;
-    private long draftBytes = USUAL_DRAFT_BYTES;
+    private long maxSpareBytes = DEFAULT_SPARE_BYTES;
+    private long maxBufferBytes = DEFAULT_MAX_BUFFER_BYTES;
 
-    private CommitLog(Segments place, List<Segment> segments) {
-        this.place = place;
+    private CommitLog(SegmentStore segmentStore, List<Segment> segments) {
+        this.segmentStore = segmentStore;
         this.segments = segments;
     }
 
     /** Opens the log whose segments stand there; there may be none yet. */
-    public static CommitLog open(Segments place) throws IOException {
-        return new CommitLog(place, new ArrayList<>(place.open()));
+    public static CommitLog open(SegmentStore segmentStore) throws IOException {
+        return new CommitLog(segmentStore, new ArrayList<>(segmentStore.open()));
     }
 
     /**
@@ -63,70 +63,73 @@ public final class CommitLog implements AutoCloseable {
      *
      * @throws IOException if it cannot be read
      */
-    public Tail tail(long ofRun, long after) throws IOException {
-        return needed(Tail.of(places(), ofRun, after));
+    public LogTail tail(long tailRunId, long afterNumber) throws IOException {
+        return retainOnly(LogTail.of(scanEntries(), tailRunId, afterNumber));
     }
 
     /** What the last run has left that wrote anything. */
-    public Tail latest() throws IOException {
-        return needed(Tail.latest(places()));
+    public LogTail latestTail() throws IOException {
+        return retainOnly(LogTail.latest(scanEntries()));
     }
 
     /** A start needs these entries alone, so a full disk may get the other segments back. */
-    private Tail needed(Tail tail) {
-        tail.places().forEach(one -> last.put(one.segment().index(), one.header().number()));
-        needless = 0;
+    private LogTail retainOnly(LogTail tail) {
+        tail.locations()
+                .forEach(location ->
+                        lastEntryBySegment.put(
+                                location.segment().index(), location.header().number()));
+        releasedUpTo = 0;
         return tail;
     }
 
-    private List<Place> places() throws IOException {
-        List<Place> places = new ArrayList<>();
+    private List<Location> scanEntries() throws IOException {
+        List<Location> locations = new ArrayList<>();
         for (Segment segment : segments) {
-            ByteBuffer bytes = segment.read(0, Math.toIntExact(segment.bytes()));
-            for (long next = 0; next < segment.bytes(); ) {
-                Header header = Header.read(bytes, (int) next);
+            ByteBuffer bytes = segment.read(0, Math.toIntExact(segment.sizeBytes()));
+            for (long offset = 0; offset < segment.sizeBytes(); ) {
+                EntryHeader header = EntryHeader.read(bytes, (int) offset);
                 if (header == null) {
-                    next += Segment.PAGE_BYTES;
+                    offset += Segment.PAGE_BYTES;
                 } else {
-                    places.add(new Place(segment, (int) next, header));
-                    next += whole(Header.BYTES + (long) header.length());
+                    locations.add(new Location(segment, (int) offset, header));
+                    offset += roundUpToPage(EntryHeader.BYTES + (long) header.length());
                 }
             }
         }
-        return places;
+        return locations;
     }
 
-    private static long whole(long bytes) {
+    private static long roundUpToPage(long bytes) {
         return (bytes + Segment.PAGE_BYTES - 1) / Segment.PAGE_BYTES * Segment.PAGE_BYTES;
     }
 
     /**
      * From now on entries are of a new run; nobody needs any that is there.
      *
-     * @param random which nobody can predict
+     * @param newRunId which nobody can predict
      * @throws IOException if a segment whose making was cut short cannot be deleted
      */
-    public void begin(long random) throws IOException {
+    public void beginRun(long newRunId) throws IOException {
         for (Segment segment : List.copyOf(segments)) {
-            if (segment.bytes() < place.segmentBytes()) {
+            if (segment.sizeBytes() < segmentStore.segmentBytes()) {
                 drop(segment);
             }
         }
-        run = random;
+        runId = newRunId;
         attempts = 0;
-        current = null;
-        last.clear();
-        needless = 0;
+        currentSegment = null;
+        lastEntryBySegment.clear();
+        releasedUpTo = 0;
     }
 
     /** Where the bytes of the next entry are to be written: whatever was drafted before is gone. */
-    public Output draft() {
-        if (draft.array().length > draftBytes) {
-            draft = new Output(1 << 16);
+    public Output beginEntry() {
+        if (entryBuffer.array().length > maxBufferBytes) {
+            entryBuffer = new Output(1 << 16);
         }
-        draft.clear();
-        draft.zeros(Header.BYTES);
-        return draft;
+        entryBuffer.clear();
+        entryBuffer.zeros(EntryHeader.BYTES);
+        return entryBuffer;
     }
 
     /**
@@ -134,31 +137,33 @@ public final class CommitLog implements AutoCloseable {
      *
      * @throws IOException if there is no room for a new segment, and none that nobody needs
      */
-    public void place() throws IOException {
-        long bytes = whole(draft.size());
-        if (current == null || current.bytes() - at < bytes) {
-            current = next(bytes);
-            at = 0;
+    public void reserveSpace() throws IOException {
+        long bytes = roundUpToPage(entryBuffer.size());
+        if (currentSegment == null || currentSegment.sizeBytes() - writeOffset < bytes) {
+            currentSegment = acquireSegment(bytes);
+            writeOffset = 0;
         }
     }
 
-    private Segment next(long bytes) throws IOException {
-        Segment free =
+    private Segment acquireSegment(long bytes) throws IOException {
+        Segment freeSegment =
                 segments.stream()
-                        .filter(segment -> segment.bytes() >= bytes && isFree(segment))
-                        .min(Comparator.comparingLong(Segment::bytes))
+                        .filter(segment -> segment.sizeBytes() >= bytes && isFree(segment))
+                        .min(Comparator.comparingLong(Segment::sizeBytes))
                         .orElse(null);
-        if (free == null) {
+        if (freeSegment == null) {
             int index = segments.stream().mapToInt(Segment::index).max().orElse(-1) + 1;
-            long usual = place.segmentBytes();
-            free = place.create(index, (bytes + usual - 1) / usual * usual);
-            segments.add(free);
+            long defaultBytes = segmentStore.segmentBytes();
+            freeSegment =
+                    segmentStore.create(
+                            index, (bytes + defaultBytes - 1) / defaultBytes * defaultBytes);
+            segments.add(freeSegment);
         }
-        return free;
+        return freeSegment;
     }
 
     private boolean isFree(Segment segment) {
-        return last.getOrDefault(segment.index(), 0L) <= needless;
+        return lastEntryBySegment.getOrDefault(segment.index(), 0L) <= releasedUpTo;
     }
 
     /**
@@ -169,28 +174,28 @@ public final class CommitLog implements AutoCloseable {
      * @return how many bytes of the log it takes
      */
     public long append(long number) throws IOException {
-        Segment segment = current;
+        Segment segment = currentSegment;
         if (segment == null) {
             throw new IllegalStateException("there is no place");
         }
-        int length = draft.size();
-        long bytes = whole(length);
-        draft.zeros((int) (bytes - length));
-        new Header(length - Header.BYTES, attempts++, run, number).complete(draft);
-        segment.write(draft.array(), (int) bytes, at);
-        last.put(segment.index(), number);
-        at += bytes;
+        int length = entryBuffer.size();
+        long bytes = roundUpToPage(length);
+        entryBuffer.zeros((int) (bytes - length));
+        new EntryHeader(length - EntryHeader.BYTES, attempts++, runId, number).writeTo(entryBuffer);
+        segment.write(entryBuffer.array(), (int) bytes, writeOffset);
+        lastEntryBySegment.put(segment.index(), number);
+        writeOffset += bytes;
         return bytes;
     }
 
     /** So much is released at a time; it is kept, since each new segment is written twice. */
-    public void keepSpare(long bytes) {
-        spareBytes = Math.max(USUAL_SPARE_BYTES, bytes);
+    public void setMaxSpareBytes(long bytes) {
+        maxSpareBytes = Math.max(DEFAULT_SPARE_BYTES, bytes);
     }
 
     /** So much memory is kept from one draft for the next, which is likely to be as large. */
-    public void keepDraft(long bytes) {
-        draftBytes = Math.max(USUAL_DRAFT_BYTES, bytes);
+    public void setMaxBufferBytes(long bytes) {
+        maxBufferBytes = Math.max(DEFAULT_MAX_BUFFER_BYTES, bytes);
     }
 
     /**
@@ -198,9 +203,9 @@ public final class CommitLog implements AutoCloseable {
      *
      * @throws IOException if a file that is too much cannot be deleted
      */
-    public void release(long upTo) throws IOException {
-        needless = upTo;
-        dropSpareBeyond(spareBytes);
+    public void releaseUpTo(long upTo) throws IOException {
+        releasedUpTo = upTo;
+        dropSpareBeyond(maxSpareBytes);
     }
 
     /**
@@ -209,34 +214,34 @@ public final class CommitLog implements AutoCloseable {
      *
      * @throws IOException if a file cannot be deleted
      */
-    public boolean shrink() throws IOException {
-        int before = segments.size();
-        dropSpareBeyond(USUAL_SPARE_BYTES);
-        return segments.size() < before;
+    public boolean freeDiskSpace() throws IOException {
+        int countBefore = segments.size();
+        dropSpareBeyond(DEFAULT_SPARE_BYTES);
+        return segments.size() < countBefore;
     }
 
-    /** Whether {@link #trim} would free anything. */
-    public boolean canTrim() {
+    /** Whether {@link #trimSpareSegments} would free anything. */
+    public boolean canTrimSpareSegments() {
         return segments.stream()
-                        .filter(segment -> !segment.equals(current) && isFree(segment))
-                        .mapToLong(Segment::bytes)
+                        .filter(segment -> !segment.equals(currentSegment) && isFree(segment))
+                        .mapToLong(Segment::sizeBytes)
                         .sum()
                 > IDLE_SPARE_BYTES;
     }
 
     /** Gives back the spare segments that an idle shard does not need. */
-    public void trim() throws IOException {
+    public void trimSpareSegments() throws IOException {
         dropSpareBeyond(IDLE_SPARE_BYTES);
     }
 
     private void dropSpareBeyond(long maxBytes) throws IOException {
         long spare = 0;
         for (Segment segment : List.copyOf(segments)) {
-            if (!segment.equals(current) && isFree(segment)) {
-                spare += segment.bytes();
+            if (!segment.equals(currentSegment) && isFree(segment)) {
+                spare += segment.sizeBytes();
                 if (spare > maxBytes) {
                     drop(segment);
-                    spare -= segment.bytes();
+                    spare -= segment.sizeBytes();
                 }
             }
         }
@@ -244,7 +249,7 @@ public final class CommitLog implements AutoCloseable {
 
     private void drop(Segment segment) throws IOException {
         segments.remove(segment);
-        last.remove(segment.index());
+        lastEntryBySegment.remove(segment.index());
         segment.delete();
     }
 

@@ -19,16 +19,16 @@ public interface Segment extends AutoCloseable {
     int index();
 
     /** How long it is: whole pages. */
-    long bytes();
+    long sizeBytes();
 
     /** Writes the first bytes of an array at this place, and syncs them. */
-    void write(byte[] entry, int length, long at) throws IOException;
+    void write(byte[] entry, int length, long offset) throws IOException;
 
     /** Makes durable what an earlier process has written and not synced. */
     void sync() throws IOException;
 
     /** Reads so many bytes from this place on. */
-    ByteBuffer read(long at, int length) throws IOException;
+    ByteBuffer read(long offset, int length) throws IOException;
 
     /** Gives its space back to the disk. */
     void delete() throws IOException;

@@ -101,12 +101,12 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
         } else {
             out.bytes(text.getBytes(UTF_8));
         }
-        return new Content(Content.ENTRY_TYPE, out.toBytes());
+        return new Content(Content.MAP_ENTRY_TYPE, out.toBytes());
     }
 
     /** The entry that a sibling holds, or null if it is a tombstone or a plain value. */
     public static @Nullable MapEntry of(Sibling sibling) {
-        if (!(sibling.value() instanceof Content content) || !content.isEntry()) {
+        if (!(sibling.value() instanceof Content content) || !content.isMapEntry()) {
             return null;
         }
         try {

@@ -7,16 +7,16 @@ import java.util.List;
  *
  * @param added increments, elements, assignments and flags, at most one of each identity
  * @param removed elements and flags
- * @param cleared the names of the fields to remove, of any kind
+ * @param removedFields the names of the fields to remove, of any kind
  * @param maxBytes the size beyond which it must not grow the map
  */
 public record MapUpdate(
-        List<MapEntry> added, List<MapEntry> removed, List<String> cleared, int maxBytes) {
+        List<MapEntry> added, List<MapEntry> removed, List<String> removedFields, int maxBytes) {
 
     public static final int MAX_ENTRIES = 10_000;
 
     public boolean hasRemovals() {
-        return !removed.isEmpty() || !cleared.isEmpty();
+        return !removed.isEmpty() || !removedFields.isEmpty();
     }
 
     public boolean hasRequestId() {

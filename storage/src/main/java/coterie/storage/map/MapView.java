@@ -64,12 +64,12 @@ public record MapView(
         return view;
     }
 
-    private static int compareCodePoints(String one, String other) {
-        for (int i = 0; i < Math.min(one.length(), other.length()); i++) {
-            if (one.charAt(i) != other.charAt(i)) {
-                return Integer.compare(one.codePointAt(i), other.codePointAt(i));
+    private static int compareCodePoints(String first, String second) {
+        for (int i = 0; i < Math.min(first.length(), second.length()); i++) {
+            if (first.charAt(i) != second.charAt(i)) {
+                return Integer.compare(first.codePointAt(i), second.codePointAt(i));
             }
         }
-        return Integer.compare(one.length(), other.length());
+        return Integer.compare(first.length(), second.length());
     }
 }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
  * digest is the sum of its records' digests, and thus of its children's. Changing a record adds a
  * difference to each node from its leaf to the root, without rehashing.
  *
- * <p>Memory is allocated on demand, {@value #GROUP} adjacent nodes at a time: none for an empty
- * tree, and 74 KiB for a full tree with 4,096 leaves. Not thread-safe.
+ * <p>Memory is allocated on demand, {@value #GROUP_SIZE} adjacent nodes at a time: none for an
+ * empty tree, and 74 KiB for a full tree with 4,096 leaves. Not thread-safe.
  */
 final class MerkleTree {
 
-    private static final int GROUP = 16;
+    private static final int GROUP_SIZE = 16;
 
     private final TreeShape shape;
 
@@ -24,40 +24,42 @@ final class MerkleTree {
         this.shape = shape;
         this.levels = new long[shape.depth() + 1][][];
         for (int level = 0; level < levels.length; level++) {
-            levels[level] = new long[Math.ceilDiv(shape.width(level), GROUP)][];
+            levels[level] = new long[Math.ceilDiv(shape.width(level), GROUP_SIZE)][];
         }
     }
 
     /** Adds to a leaf, and to all nodes above it. */
     void add(int leaf, VersionDigest digest) {
-        int leafBits = shape.bits(shape.depth());
+        int leafBits = shape.hashBitsAt(shape.depth());
         for (int level = 0; level < levels.length; level++) {
-            int index = leaf >>> (leafBits - shape.bits(level));
-            long[] group = levels[level][index / GROUP];
+            int index = leaf >>> (leafBits - shape.hashBitsAt(level));
+            long[] group = levels[level][index / GROUP_SIZE];
             if (group == null) {
-                group = new long[2 * GROUP];
-                levels[level][index / GROUP] = group;
+                group = new long[2 * GROUP_SIZE];
+                levels[level][index / GROUP_SIZE] = group;
             }
-            int at = 2 * (index % GROUP);
-            group[at] += digest.high();
-            group[at + 1] += digest.low();
+            int offset = 2 * (index % GROUP_SIZE);
+            group[offset] += digest.high();
+            group[offset + 1] += digest.low();
         }
     }
 
     /** The digest of a node. */
     VersionDigest digest(int level, int index) {
-        long[] group = levels[level][index / GROUP];
-        int at = 2 * (index % GROUP);
-        return group == null ? VersionDigest.NONE : new VersionDigest(group[at], group[at + 1]);
+        long[] group = levels[level][index / GROUP_SIZE];
+        int offset = 2 * (index % GROUP_SIZE);
+        return group == null
+                ? VersionDigest.NONE
+                : new VersionDigest(group[offset], group[offset + 1]);
     }
 
     /** Appends the leaves that are neither empty nor excluded. */
-    void copyLeaves(int copies, BitSet excluded, PackedDigests into) {
-        for (int first = 0; first < shape.leaves(); first += GROUP) {
-            long[] group = levels[shape.depth()][first / GROUP];
-            for (int i = 0; group != null && i < GROUP; i++) {
+    void copyLeaves(int replicaCount, BitSet excluded, PackedDigests target) {
+        for (int first = 0; first < shape.leafCount(); first += GROUP_SIZE) {
+            long[] group = levels[shape.depth()][first / GROUP_SIZE];
+            for (int i = 0; group != null && i < GROUP_SIZE; i++) {
                 if ((group[2 * i] | group[2 * i + 1]) != 0 && !excluded.get(first + i)) {
-                    into.append(copies, first + i, group[2 * i], group[2 * i + 1]);
+                    target.append(replicaCount, first + i, group[2 * i], group[2 * i + 1]);
                 }
             }
         }

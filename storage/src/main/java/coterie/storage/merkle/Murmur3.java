@@ -28,8 +28,8 @@ final class Murmur3 {
 
     private long h1;
     private long h2;
-    private long even;
-    private long words;
+    private long pendingWord;
+    private long wordCount;
 
     /**
      * The digest of a version. The words are: copies; the length of the bucket, its characters; the
@@ -38,14 +38,14 @@ final class Murmur3 {
      * dots, the siblings, each of which is followed by 1 if it is a tombstone, its revision plus 1
      * if it is a folded total, else 0. A dot is its incarnation, its birth, its counter.
      */
-    static VersionDigest digest(Key key, Siblings siblings, int copies) {
+    static VersionDigest digest(Key key, Siblings siblings, int replicaCount) {
         Murmur3 hash = new Murmur3();
-        hash.add(copies);
+        hash.add(replicaCount);
         hash.add(key.bucket());
         hash.add(key.bytes());
         CausalContext context = siblings.context();
         hash.add(context.vector());
-        hash.add(context.singles());
+        hash.add(context.singleDots());
         List<Sibling> values = siblings.values();
         hash.add(values.size());
         for (int i = 0; i < values.size(); i++) {
@@ -54,7 +54,7 @@ final class Murmur3 {
             long revision = sibling.value().revision();
             hash.add(sibling.isTombstone() || revision > 0 ? revision + 1 : 0);
         }
-        return hash.end();
+        return hash.finish();
     }
 
     private void add(List<Dot> dots) {
@@ -66,7 +66,7 @@ final class Murmur3 {
 
     private void add(Dot dot) {
         add(dot.actor().incarnation());
-        add(dot.actor().birth());
+        add(dot.actor().firstCounter());
         add(dot.counter());
     }
 
@@ -99,37 +99,37 @@ final class Murmur3 {
 
     /** Takes the next word; every second one completes a block of the algorithm. */
     void add(long word) {
-        if ((words++ & 1) == 0) {
-            even = word;
+        if ((wordCount++ & 1) == 0) {
+            pendingWord = word;
             return;
         }
-        h1 ^= Long.rotateLeft(even * C1, 31) * C2;
+        h1 ^= Long.rotateLeft(pendingWord * C1, 31) * C2;
         h1 = (Long.rotateLeft(h1, 27) + h2) * 5 + 0x52DCE729;
         h2 ^= Long.rotateLeft(word * C2, 33) * C1;
         h2 = (Long.rotateLeft(h2, 31) + h1) * 5 + 0x38495AB5;
     }
 
     /** The hash of all words taken. */
-    VersionDigest end() {
-        if ((words & 1) == 1) {
-            h1 ^= Long.rotateLeft(even * C1, 31) * C2;
+    VersionDigest finish() {
+        if ((wordCount & 1) == 1) {
+            h1 ^= Long.rotateLeft(pendingWord * C1, 31) * C2;
         }
-        long bytes = words * Long.BYTES;
+        long bytes = wordCount * Long.BYTES;
         h1 ^= bytes;
         h2 ^= bytes;
         h1 += h2;
         h2 += h1;
-        h1 = mixed(h1);
-        h2 = mixed(h2);
+        h1 = finalMix(h1);
+        h2 = finalMix(h2);
         h1 += h2;
         h2 += h1;
         return new VersionDigest(h1, h2);
     }
 
-    private static long mixed(long hash) {
-        long h = hash;
-        h = (h ^ (h >>> 33)) * 0xFF51AFD7ED558CCDL;
-        h = (h ^ (h >>> 33)) * 0xC4CEB9FE1A85EC53L;
-        return h ^ (h >>> 33);
+    private static long finalMix(long hash) {
+        long mixed = hash;
+        mixed = (mixed ^ (mixed >>> 33)) * 0xFF51AFD7ED558CCDL;
+        mixed = (mixed ^ (mixed >>> 33)) * 0xC4CEB9FE1A85EC53L;
+        return mixed ^ (mixed >>> 33);
     }
 }

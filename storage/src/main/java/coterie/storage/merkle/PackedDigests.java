@@ -1,6 +1,6 @@
 package coterie.storage.merkle;
 
-import coterie.storage.merkle.TreeImage.LeafDigest;
+import coterie.storage.merkle.TreeSnapshot.LeafDigest;
 import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.Objects;
@@ -8,28 +8,28 @@ import java.util.Objects;
 /** Leaf digests in one array, because writes wait while a checkpoint copies all of them. */
 final class PackedDigests extends AbstractList<LeafDigest> {
 
-    private static final int WORDS = 3;
+    private static final int WORDS_PER_LEAF = 3;
 
-    private long[] words = new long[WORDS * TreeShape.FAN_OUT];
+    private long[] words = new long[WORDS_PER_LEAF * TreeShape.FAN_OUT];
     private int size;
 
-    void append(int copies, int leaf, long high, long low) {
-        int at = WORDS * size++;
-        if (at == words.length) {
-            words = Arrays.copyOf(words, 2 * at);
+    void append(int replicaCount, int leaf, long high, long low) {
+        int offset = WORDS_PER_LEAF * size++;
+        if (offset == words.length) {
+            words = Arrays.copyOf(words, 2 * offset);
         }
-        words[at] = (long) copies << Integer.SIZE | leaf;
-        words[at + 1] = high;
-        words[at + 2] = low;
+        words[offset] = (long) replicaCount << Integer.SIZE | leaf;
+        words[offset + 1] = high;
+        words[offset + 2] = low;
     }
 
     @Override
     public LeafDigest get(int index) {
-        int at = WORDS * Objects.checkIndex(index, size);
+        int offset = WORDS_PER_LEAF * Objects.checkIndex(index, size);
         return new LeafDigest(
-                (int) (words[at] >>> Integer.SIZE),
-                (int) words[at],
-                new VersionDigest(words[at + 1], words[at + 2]));
+                (int) (words[offset] >>> Integer.SIZE),
+                (int) words[offset],
+                new VersionDigest(words[offset + 1], words[offset + 2]));
     }
 
     @Override

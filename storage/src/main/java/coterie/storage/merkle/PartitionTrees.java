@@ -27,24 +27,24 @@ final class PartitionTrees {
      * The most records left out that are remembered. One beyond costs its leaf the trust each time
      * that it is met.
      */
-    static final int MAX_LEFT_OUT = 1_024;
+    static final int MAX_CORRUPT_KEYS = 1_024;
 
     /** That of the stored records. */
-    private static final Comparator<Key> ORDER =
-            ((Comparator<Key>) (one, other) -> Long.compareUnsigned(one.hash(), other.hash()))
+    private static final Comparator<Key> STORAGE_ORDER =
+            ((Comparator<Key>) (a, b) -> Long.compareUnsigned(a.hash(), b.hash()))
                     .thenComparing(Comparator.naturalOrder());
 
     private final TreeShape shape;
     private final PartitionId partition;
-    private final BitSet untrusted = new BitSet();
-    private final NavigableSet<Key> leftOut = new TreeSet<>(ORDER);
-    private @Nullable MerkleTree[] byCopies = {};
-    private @Nullable Key front;
+    private final BitSet untrustedLeaves = new BitSet();
+    private final NavigableSet<Key> corruptKeys = new TreeSet<>(STORAGE_ORDER);
+    private @Nullable MerkleTree[] byReplicaCount = {};
+    private @Nullable Key lastScannedKey;
 
     PartitionTrees(TreeShape shape, PartitionId partition, boolean trusted) {
         this.shape = shape;
         this.partition = partition;
-        untrusted.set(0, shape.leaves(), !trusted);
+        untrustedLeaves.set(0, shape.leafCount(), !trusted);
     }
 
     TreeShape shape() {
@@ -52,7 +52,7 @@ final class PartitionTrees {
     }
 
     boolean isTrusted() {
-        return untrusted.isEmpty();
+        return untrustedLeaves.isEmpty();
     }
 
     private int leafOf(Key key) {
@@ -60,36 +60,38 @@ final class PartitionTrees {
     }
 
     /** Whether the record of the key has been counted, or would have been if there were one. */
-    private boolean counts(Key key) {
+    private boolean isIncluded(Key key) {
         int leaf = leafOf(key);
-        return !untrusted.get(leaf)
-                || (front != null && leafOf(front) == leaf && ORDER.compare(key, front) <= 0);
+        return !untrustedLeaves.get(leaf)
+                || (lastScannedKey != null
+                        && leafOf(lastScannedKey) == leaf
+                        && STORAGE_ORDER.compare(key, lastScannedKey) <= 0);
     }
 
-    private void add(int leaf, TreeContribution counted, boolean out) {
-        if (counted.copies() >= byCopies.length) {
-            byCopies = Arrays.copyOf(byCopies, counted.copies() + 1);
+    private void add(int leaf, TreeContribution contribution, boolean subtract) {
+        if (contribution.replicaCount() >= byReplicaCount.length) {
+            byReplicaCount = Arrays.copyOf(byReplicaCount, contribution.replicaCount() + 1);
         }
-        MerkleTree tree = byCopies[counted.copies()];
+        MerkleTree tree = byReplicaCount[contribution.replicaCount()];
         if (tree == null) {
             tree = new MerkleTree(shape);
-            byCopies[counted.copies()] = tree;
+            byReplicaCount[contribution.replicaCount()] = tree;
         }
-        VersionDigest digest = counted.digest();
-        tree.add(leaf, out ? VersionDigest.NONE.minus(digest) : digest);
+        VersionDigest digest = contribution.digest();
+        tree.add(leaf, subtract ? VersionDigest.NONE.minus(digest) : digest);
     }
 
     void apply(RecordChange change) {
         Key key = change.key();
         int leaf = leafOf(key);
-        boolean wasLeftOut = leftOut.remove(key);
-        if (change.damaged() && !wasLeftOut && counts(key)) {
-            distrust(leaf, leaf);
+        boolean wasKnownCorrupt = corruptKeys.remove(key);
+        if (change.wasCorrupt() && !wasKnownCorrupt && isIncluded(key)) {
+            invalidate(leaf, leaf);
         }
-        if (!counts(key)) {
+        if (!isIncluded(key)) {
             return;
         }
-        if (change.before() != null && !wasLeftOut) {
+        if (change.before() != null && !wasKnownCorrupt) {
             add(leaf, change.before(), true);
         }
         if (change.after() != null) {
@@ -97,73 +99,77 @@ final class PartitionTrees {
         }
     }
 
-    void distrust(int firstLeaf, int lastLeaf) {
-        untrusted.set(firstLeaf, lastLeaf + 1);
-        for (MerkleTree tree : byCopies) {
+    void invalidate(int firstLeaf, int lastLeaf) {
+        untrustedLeaves.set(firstLeaf, lastLeaf + 1);
+        for (MerkleTree tree : byReplicaCount) {
             for (int leaf = firstLeaf; tree != null && leaf <= lastLeaf; leaf++) {
                 tree.clear(leaf);
             }
         }
-        if (front != null && leafOf(front) >= firstLeaf && leafOf(front) <= lastLeaf) {
-            front = null;
+        if (lastScannedKey != null
+                && leafOf(lastScannedKey) >= firstLeaf
+                && leafOf(lastScannedKey) <= lastLeaf) {
+            lastScannedKey = null;
         }
-        leftOut.removeIf(key -> leafOf(key) >= firstLeaf && leafOf(key) <= lastLeaf);
+        corruptKeys.removeIf(key -> leafOf(key) >= firstLeaf && leafOf(key) <= lastLeaf);
     }
 
-    void damaged(Key key) {
-        if (counts(key) && !leftOut.contains(key)) {
-            distrust(leafOf(key), leafOf(key));
+    void onCorruptRecord(Key key) {
+        if (isIncluded(key) && !corruptKeys.contains(key)) {
+            invalidate(leafOf(key), leafOf(key));
         }
     }
 
-    int untrusted(int firstLeaf, int lastLeaf) {
-        return untrusted.get(firstLeaf, lastLeaf + 1).cardinality();
+    int untrustedLeafCount(int firstLeaf, int lastLeaf) {
+        return untrustedLeaves.get(firstLeaf, lastLeaf + 1).cardinality();
     }
 
     /** What is to be read next, or null if all of the range is trusted. */
-    @Nullable LeafRange next(int firstLeaf, int lastLeaf) {
-        int first = untrusted.nextSetBit(firstLeaf);
+    @Nullable RehashRange nextUntrustedRange(int firstLeaf, int lastLeaf) {
+        int first = untrustedLeaves.nextSetBit(firstLeaf);
         if (first < 0 || first > lastLeaf) {
             return null;
         }
-        Key after = front;
+        Key after = lastScannedKey;
         if (after != null && leafOf(after) != first) {
-            distrust(leafOf(after), leafOf(after));
+            invalidate(leafOf(after), leafOf(after));
             after = null;
         }
-        int last = Math.min(lastLeaf, untrusted.nextClearBit(first) - 1);
-        return new LeafRange(
+        int last = Math.min(lastLeaf, untrustedLeaves.nextClearBit(first) - 1);
+        return new RehashRange(
                 first,
                 last,
-                shape.range(partition, new LeafRun(shape.splits(), first, last)),
+                shape.range(partition, new LeafSpan(shape.splits(), first, last)),
                 after);
     }
 
     /** Counts the stretch's next record, null if it is damaged: all before it have been read. */
-    void count(LeafRange stretch, Key key, @Nullable TreeContribution counted) {
+    void addScannedRecord(RehashRange range, Key key, @Nullable TreeContribution contribution) {
         int leaf = leafOf(key);
-        if (front != null && ORDER.compare(key, front) <= 0) {
-            throw new IllegalStateException(key + " stands after " + front);
+        if (lastScannedKey != null && STORAGE_ORDER.compare(key, lastScannedKey) <= 0) {
+            throw new IllegalStateException(key + " stands after " + lastScannedKey);
         }
-        untrusted.clear(stretch.firstLeaf(), leaf);
-        front = key;
-        if (counted != null) {
-            add(leaf, counted, false);
-        } else if (leftOut.size() < MAX_LEFT_OUT) {
-            leftOut.add(key);
+        untrustedLeaves.clear(range.firstLeaf(), leaf);
+        lastScannedKey = key;
+        if (contribution != null) {
+            add(leaf, contribution, false);
+        } else if (corruptKeys.size() < MAX_CORRUPT_KEYS) {
+            corruptKeys.add(key);
         }
     }
 
     /** The stretch has no more records. */
-    void end(LeafRange stretch) {
-        untrusted.clear(stretch.firstLeaf(), stretch.lastLeaf() + 1);
-        front = null;
+    void finishRange(RehashRange range) {
+        untrustedLeaves.clear(range.firstLeaf(), range.lastLeaf() + 1);
+        lastScannedKey = null;
     }
 
-    VersionDigest digest(int minCopies, int level, int index) {
+    VersionDigest digest(int minReplicaCount, int level, int index) {
         VersionDigest sum = VersionDigest.NONE;
-        for (int copies = minCopies; copies < byCopies.length; copies++) {
-            MerkleTree tree = byCopies[copies];
+        for (int replicaCount = minReplicaCount;
+                replicaCount < byReplicaCount.length;
+                replicaCount++) {
+            MerkleTree tree = byReplicaCount[replicaCount];
             if (tree != null) {
                 sum = sum.plus(tree.digest(level, index));
             }
@@ -171,24 +177,24 @@ final class PartitionTrees {
         return sum;
     }
 
-    TreeImage image() {
-        BitSet again = (BitSet) untrusted.clone();
-        leftOut.forEach(key -> again.set(leafOf(key)));
+    TreeSnapshot snapshot() {
+        BitSet leavesToRecompute = (BitSet) untrustedLeaves.clone();
+        corruptKeys.forEach(key -> leavesToRecompute.set(leafOf(key)));
         PackedDigests digests = new PackedDigests();
-        for (int copies = 1; copies < byCopies.length; copies++) {
-            MerkleTree tree = byCopies[copies];
+        for (int replicaCount = 1; replicaCount < byReplicaCount.length; replicaCount++) {
+            MerkleTree tree = byReplicaCount[replicaCount];
             if (tree != null) {
-                tree.copyLeaves(copies, again, digests);
+                tree.copyLeaves(replicaCount, leavesToRecompute, digests);
             }
         }
-        return new TreeImage(shape.leaves(), again, digests);
+        return new TreeSnapshot(shape.leafCount(), leavesToRecompute, digests);
     }
 
-    void restore(TreeImage image) {
-        untrusted.clear();
-        untrusted.or(image.untrusted());
-        for (TreeImage.LeafDigest leaf : image.digests()) {
-            add(leaf.leaf(), new TreeContribution(leaf.copies(), leaf.digest()), false);
+    void restore(TreeSnapshot snapshot) {
+        untrustedLeaves.clear();
+        untrustedLeaves.or(snapshot.untrustedLeaves());
+        for (TreeSnapshot.LeafDigest leaf : snapshot.digests()) {
+            add(leaf.leaf(), new TreeContribution(leaf.replicaCount(), leaf.digest()), false);
         }
     }
 }

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param before the record's previous contribution, or null if it was missing or unreadable
  * @param after its new contribution, or null if it was removed
- * @param damaged whether the previous record failed its checksum
+ * @param wasCorrupt whether the previous record failed its checksum
  */
 public record RecordChange(
         PartitionId partition,
         Key key,
         @Nullable TreeContribution before,
         @Nullable TreeContribution after,
-        boolean damaged) {}
+        boolean wasCorrupt) {}

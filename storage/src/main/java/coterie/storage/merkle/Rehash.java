@@ -15,7 +15,11 @@ import coterie.ring.PartitionId;
  * @param maxBytes the size at which the step ends, although it always reads one record
  */
 public record Rehash(
-        PartitionId partition, LeafRun leaves, boolean fromScratch, int maxRecords, long maxBytes) {
+        PartitionId partition,
+        LeafSpan leaves,
+        boolean fromScratch,
+        int maxRecords,
+        long maxBytes) {
 
     /** The most records of a step: it stands between two commits, and writes wait for it. */
     public static final int MAX_RECORDS = 512;
@@ -43,8 +47,8 @@ public record Rehash(
      *
      * @param records records read
      * @param bytes their approximate size
-     * @param untrusted the number of leaves in the range that are still untrusted; 0 when the
-     *     rehash is complete
+     * @param untrustedLeafCount the number of leaves in the range that are still untrusted; 0 when
+     *     the rehash is complete
      */
-    public record Step(int records, long bytes, int untrusted) {}
+    public record StepResult(int records, long bytes, int untrustedLeafCount) {}
 }

@@ -6,14 +6,14 @@ import coterie.storage.version.Siblings;
 /**
  * A stored record's contribution to a Merkle tree.
  *
- * @param copies the largest N that any write of the key requested, at least 1, which selects the
- *     tree
+ * @param replicaCount the largest N that any write of the key requested, at least 1, which selects
+ *     the tree
  * @param digest the digest that is added to that tree
  */
-public record TreeContribution(int copies, VersionDigest digest) {
+public record TreeContribution(int replicaCount, VersionDigest digest) {
 
     /** What a record of these siblings counts for. */
-    public static TreeContribution of(Key key, Siblings siblings, int copies) {
-        return new TreeContribution(copies, VersionDigest.of(key, siblings, copies));
+    public static TreeContribution of(Key key, Siblings siblings, int replicaCount) {
+        return new TreeContribution(replicaCount, VersionDigest.of(key, siblings, replicaCount));
     }
 }

@@ -37,24 +37,24 @@ public record TreeShape(Partitioner partitioner, int splits) {
     private static final int LEVEL_BITS = 4;
 
     /** Up to so many partitions there are 4,096 base leaves in each, above it 256. */
-    private static final int MAX_WITH_DEEP_TREES = 256;
+    private static final int MAX_PARTITIONS_WITH_DEEP_TREES = 256;
 
-    private static final int DEEP = 3;
-    private static final int FLAT = 2;
+    private static final int DEEP_BASE_DEPTH = 3;
+    private static final int SHALLOW_BASE_DEPTH = 2;
 
     /** The shape with which every tree starts. */
     public TreeShape(Partitioner partitioner) {
         this(partitioner, 0);
     }
 
-    public TreeShape withSplits(int other) {
-        return new TreeShape(partitioner, other);
+    public TreeShape withSplits(int newSplits) {
+        return new TreeShape(partitioner, newSplits);
     }
 
     /** The smallest shape with at least so many leaves, or else the largest. */
-    public TreeShape withLeaves(long wanted) {
+    public TreeShape withMinLeaves(long minLeaves) {
         TreeShape shape = withSplits(0);
-        while (shape.leaves() < wanted && shape.splits < MAX_SPLITS) {
+        while (shape.leafCount() < minLeaves && shape.splits < MAX_SPLITS) {
             shape = withSplits(shape.splits + 1);
         }
         return shape;
@@ -62,7 +62,9 @@ public record TreeShape(Partitioner partitioner, int splits) {
 
     /** The last level that every replica has. */
     public int baseDepth() {
-        return partitioner.partitions() <= MAX_WITH_DEEP_TREES ? DEEP : FLAT;
+        return partitioner.partitions() <= MAX_PARTITIONS_WITH_DEEP_TREES
+                ? DEEP_BASE_DEPTH
+                : SHALLOW_BASE_DEPTH;
     }
 
     /** The level of the leaves. */
@@ -71,14 +73,14 @@ public record TreeShape(Partitioner partitioner, int splits) {
     }
 
     /** How many bits of a hash select a node of the level. */
-    int bits(int level) {
+    int hashBitsAt(int level) {
         int base = Math.min(level, baseDepth());
         return LEVEL_BITS * base + SPLIT_BITS * (level - base);
     }
 
     /** How many nodes a level has. */
     public int width(int level) {
-        return 1 << bits(level);
+        return 1 << hashBitsAt(level);
     }
 
     /** How many children a node of the level has. */
@@ -86,22 +88,22 @@ public record TreeShape(Partitioner partitioner, int splits) {
         return level < depth() ? width(level + 1) / width(level) : 0;
     }
 
-    public LeafRun allLeaves() {
-        return new LeafRun(splits, 0, leaves() - 1);
+    public LeafSpan allLeaves() {
+        return new LeafSpan(splits, 0, leafCount() - 1);
     }
 
     /** Whether some replica's tree can have these leaves. */
-    public boolean admits(LeafRun run) {
-        return run.last() < withSplits(run.splits()).leaves();
+    public boolean isValidAtSomeDepth(LeafSpan span) {
+        return span.last() < withSplits(span.splits()).leafCount();
     }
 
     /** Whether some replica's tree can have this node. */
-    public boolean admits(int level, int index) {
+    public boolean isValidAtSomeDepth(int level, int index) {
         return withSplits(MAX_SPLITS).contains(level, index);
     }
 
     /** How many leaves a partition has. */
-    public int leaves() {
+    public int leafCount() {
         return width(depth());
     }
 
@@ -113,15 +115,15 @@ public record TreeShape(Partitioner partitioner, int splits) {
     /** The leaf, within its partition, of a key's hash: the bits below those of the partition. */
     public int leafOf(long hash) {
         int partitionBits = Integer.numberOfTrailingZeros(partitioner.partitions());
-        return (int) ((hash << partitionBits) >>> (Long.SIZE - bits(depth())));
+        return (int) ((hash << partitionBits) >>> (Long.SIZE - hashBitsAt(depth())));
     }
 
     /** The hashes that lie under the leaves, which may be those of a tree of another depth. */
-    public HashRange range(PartitionId partition, LeafRun run) {
-        TreeShape other = withSplits(run.splits());
+    public HashRange range(PartitionId partition, LeafSpan span) {
+        TreeShape spanShape = withSplits(span.splits());
         return new HashRange(
-                other.range(partition, other.depth(), run.first()).first(),
-                other.range(partition, other.depth(), run.last()).last());
+                spanShape.range(partition, spanShape.depth(), span.first()).first(),
+                spanShape.range(partition, spanShape.depth(), span.last()).last());
     }
 
     /**
@@ -133,12 +135,12 @@ public record TreeShape(Partitioner partitioner, int splits) {
         if (!contains(level, index)) {
             throw new IllegalArgumentException("no node " + index + " on level " + level);
         }
-        HashRange all = partitioner.range(partition);
-        int bits = bits(level);
-        long width = ((all.last() - all.first()) >>> bits) + 1;
+        HashRange partitionRange = partitioner.range(partition);
+        int bits = hashBitsAt(level);
+        long width = ((partitionRange.last() - partitionRange.first()) >>> bits) + 1;
         // A width of 2⁶⁴, that of the one partition's root, is 0 here, and all sums wrap as they
         // should.
-        long first = all.first() + index * width;
+        long first = partitionRange.first() + index * width;
         return new HashRange(first, first + (width - 1));
     }
 }

@@ -8,20 +8,20 @@ import java.util.List;
  * @param commit the number of the last commit included
  * @param trusted whether every leaf of the partition is known to match the stored records; if not,
  *     the digests are meaningless
- * @param own the digest of all records under the node
+ * @param digest the digest of all records under the node
  * @param children the children's digests from left to right; empty for a leaf
  * @param splits the tree's {@link TreeShape#splits}
- * @param isOutgrown for a root, whether a {@link Rehash} of all leaves would split them
+ * @param needsSplit for a root, whether a {@link Rehash} of all leaves would split them
  */
 public record TreeView(
         long commit,
         boolean trusted,
-        VersionDigest own,
+        VersionDigest digest,
         List<VersionDigest> children,
         int splits,
-        boolean isOutgrown) {
+        boolean needsSplit) {
 
-    public TreeView outgrown() {
-        return new TreeView(commit, trusted, own, children, splits, true);
+    public TreeView withNeedsSplit() {
+        return new TreeView(commit, trusted, digest, children, splits, true);
     }
 }

@@ -34,10 +34,10 @@ public record VersionDigest(long high, long low) {
      * Of one key's version. Part of the disk format and of what nodes say to each other; it never
      * changes.
      *
-     * @param copies the largest N that a write of the key asked for
+     * @param replicaCount the largest N that a write of the key asked for
      */
-    public static VersionDigest of(Key key, Siblings siblings, int copies) {
-        return Murmur3.digest(key, siblings, copies);
+    public static VersionDigest of(Key key, Siblings siblings, int replicaCount) {
+        return Murmur3.digest(key, siblings, replicaCount);
     }
 
     /** The sum of both. */

@@ -4,8 +4,8 @@
  *
  * <p>Reading order: {@link coterie.storage.merkle.VersionDigest}, {@link
  * coterie.storage.merkle.TreeShape}, {@link MerkleTree}, {@link PartitionTrees}, {@link
- * coterie.storage.merkle.Forest}. The classes are pure values or single-threaded objects. They are
- * independent of disk formats, transactions, peers and time.
+ * coterie.storage.merkle.MerkleForest}. The classes are pure values or single-threaded objects.
+ * They are independent of disk formats, transactions, peers and time.
  */
 @NullMarked
 package coterie.storage.merkle;

@@ -3,17 +3,17 @@ package coterie.storage.table;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.Cell;
+import coterie.storage.ChangeIndexStep;
 import coterie.storage.ChangePosition;
 import coterie.storage.DotSource;
-import coterie.storage.IndexStep;
+import coterie.storage.RegisterRow;
 import coterie.storage.Stamp;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.ChangeCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -32,171 +32,179 @@ public final class ChangeIndex {
     private static final long MAX_STEP_BYTES = 4L << 20;
 
     private final Rows rows;
-    private final ChangeRows reader;
+    private final ChangeIndexRows reader;
     private final Supplier<RowChanges> changes;
     private final Partitioner partitioner;
-    private final DotSource positions;
-    private final long run;
-    private final Map<String, Boolean> hasFeed = new HashMap<>();
-    private boolean hasRun;
+    private final DotSource positionSource;
+    private final long runId;
+    private final Map<String, Boolean> hasFeedByBucket = new HashMap<>();
+    private boolean isRunRecorded;
 
     /**
      * @param rows including all earlier changes
-     * @param run the random number of this start of the shard
+     * @param runId the random number of this start of the shard
      */
     public ChangeIndex(
             Rows rows,
             Supplier<RowChanges> changes,
             Partitioner partitioner,
-            DotSource positions,
-            long run) {
+            DotSource positionSource,
+            long runId) {
         this.rows = rows;
-        this.reader = new ChangeRows(rows);
+        this.reader = new ChangeIndexRows(rows);
         this.changes = changes;
         this.partitioner = partitioner;
-        this.positions = positions;
-        this.run = run;
+        this.positionSource = positionSource;
+        this.runId = runId;
     }
 
     /** Moves the key's row to the end, if its bucket has a feed. */
-    public void move(Key key, boolean ofCells, Stamp stamp) {
-        if (hasFeed.computeIfAbsent(key.bucket(), this::readsFeed)) {
-            append(key, ofCells, stamp);
+    public void moveToEnd(Key key, boolean isStrong, Stamp stamp) {
+        if (hasFeedByBucket.computeIfAbsent(key.bucket(), this::loadHasFeed)) {
+            append(key, isStrong, stamp);
         }
     }
 
-    private boolean readsFeed(String bucket) {
-        ChangeRows.Feed feed = reader.feed(bucket);
-        return feed != null && feed.id() != 0;
+    private boolean loadHasFeed(String bucket) {
+        ChangeIndexRows.IndexState indexState = reader.indexState(bucket);
+        return indexState != null && indexState.feedId() != 0;
     }
 
-    private void append(Key key, boolean ofCells, Stamp stamp) {
+    private void append(Key key, boolean isStrong, Stamp stamp) {
         if (stamp.equals(Stamp.NONE)) {
             return;
         }
-        byte[] byKey = ChangeRows.byKey(key, ofCells);
-        boolean _ = removeByPosition(key, ofCells, byKey);
-        long position = positions.next();
-        noteRun(position);
+        byte[] byKeyRowKey = ChangeIndexRows.byKey(key, isStrong);
+        boolean _ = removeByPosition(key, isStrong, byKeyRowKey);
+        long position = positionSource.nextCounter();
+        recordProcessRun(position);
         Output out = new Output();
-        ChangeCodec.put(out, stamp);
+        ChangeCodec.encode(out, stamp);
         out.bytes(key.bytes());
-        put(ChangeRows.byPosition(key.bucket(), ofCells, position), out);
+        put(ChangeIndexRows.byPosition(key.bucket(), isStrong, position), out);
         out.clear();
         out.u64(position);
-        ChangeCodec.put(out, stamp);
-        put(byKey, out);
+        ChangeCodec.encode(out, stamp);
+        put(byKeyRowKey, out);
     }
 
-    public void remove(Key key, boolean ofCells) {
-        byte[] byKey = ChangeRows.byKey(key, ofCells);
-        if (removeByPosition(key, ofCells, byKey)) {
-            changes.get().remove(ShardTable.CHANGES, byKey);
+    public void remove(Key key, boolean isStrong) {
+        byte[] byKeyRowKey = ChangeIndexRows.byKey(key, isStrong);
+        if (removeByPosition(key, isStrong, byKeyRowKey)) {
+            changes.get().remove(ShardTable.CHANGES, byKeyRowKey);
         }
     }
 
-    private boolean removeByPosition(Key key, boolean ofCells, byte[] byKey) {
-        ChangeRows.Place place = reader.place(byKey);
-        if (place != null) {
+    private boolean removeByPosition(Key key, boolean isStrong, byte[] byKeyRowKey) {
+        ChangeIndexRows.KeyIndexEntry keyEntry = reader.keyEntry(byKeyRowKey);
+        if (keyEntry != null) {
             changes.get()
                     .remove(
                             ShardTable.CHANGES,
-                            ChangeRows.byPosition(key.bucket(), ofCells, place.position()));
+                            ChangeIndexRows.byPosition(
+                                    key.bucket(), isStrong, keyEntry.position()));
         }
-        return place != null;
+        return keyEntry != null;
     }
 
     private void put(byte[] key, Output value) {
-        changes.get().put(ShardTable.CHANGES, key, CellCodec.encode(value.toBytes()));
+        changes.get().put(ShardTable.CHANGES, key, RegisterRowCodec.encode(value.toBytes()));
     }
 
     /** Checked in each turn, because the commit that first noted the run may have failed. */
-    private void noteRun(long position) {
-        if (hasRun) {
+    private void recordProcessRun(long position) {
+        if (isRunRecorded) {
             return;
         }
-        hasRun = true;
-        List<ChangePosition> runs = reader.runs();
-        if (runs.isEmpty() || runs.getLast().run() != run) {
+        isRunRecorded = true;
+        List<ChangePosition> runs = reader.processRunStarts();
+        if (runs.isEmpty() || runs.getLast().runId() != runId) {
             Output out = new Output();
             runs.stream()
                     .skip(Math.max(0, runs.size() + 1 - MAX_RUNS))
-                    .forEach(one -> ChangeCodec.put(out, one));
-            ChangeCodec.put(out, new ChangePosition(run, position));
-            put(ChangeRows.RUNS, out);
+                    .forEach(runStart -> ChangeCodec.encode(out, runStart));
+            ChangeCodec.encode(out, new ChangePosition(runId, position));
+            put(ChangeIndexRows.RUNS_KEY, out);
         }
     }
 
     /** Returns whether no further step is needed. */
-    public boolean apply(IndexStep step) {
-        hasFeed.remove(step.bucket());
+    public boolean apply(ChangeIndexStep step) {
+        hasFeedByBucket.remove(step.bucket());
         if (step.feedId() == 0) {
             return clear(step.bucket());
         }
-        ChangeRows.Feed feed = reader.feed(step.bucket());
-        if (feed == null || feed.id() != step.feedId()) {
-            feed = new ChangeRows.Feed(step.feedId(), 0, new byte[0]);
-        } else if (feed.isIndexed(partitioner)) {
+        ChangeIndexRows.IndexState indexState = reader.indexState(step.bucket());
+        if (indexState == null || indexState.feedId() != step.feedId()) {
+            indexState = new ChangeIndexRows.IndexState(step.feedId(), 0, new byte[0]);
+        } else if (indexState.isComplete(partitioner)) {
             return true;
         }
-        feed = backfill(step, feed);
-        put(step.bucket(), feed);
-        return feed.isIndexed(partitioner);
+        indexState = backfill(step, indexState);
+        put(step.bucket(), indexState);
+        return indexState.isComplete(partitioner);
     }
 
-    private void put(String bucket, ChangeRows.Feed feed) {
+    private void put(String bucket, ChangeIndexRows.IndexState indexState) {
         Output out = new Output();
-        out.u64(feed.id());
-        out.u16(feed.list());
-        out.bytes(feed.after());
-        put(ChangeRows.prefix(ChangeRows.FEED, bucket).toBytes(), out);
+        out.u64(indexState.feedId());
+        out.u16(indexState.listingIndex());
+        out.bytes(indexState.after());
+        put(ChangeIndexRows.prefix(ChangeIndexRows.FEED, bucket).toBytes(), out);
     }
 
-    private ChangeRows.Feed backfill(IndexStep step, ChangeRows.Feed from) {
-        ChangeRows.Feed feed = from;
+    private ChangeIndexRows.IndexState backfill(
+            ChangeIndexStep step, ChangeIndexRows.IndexState from) {
+        ChangeIndexRows.IndexState indexState = from;
         long bytes = 0;
-        for (int left = IndexStep.MAX_ROWS; left > 0 && !feed.isIndexed(partitioner); left--) {
-            PartitionId partition = PartitionId.of(feed.list() / 2);
-            boolean ofCells = feed.list() % 2 == 1;
+        for (int remainingRows = ChangeIndexStep.MAX_ROWS;
+                remainingRows > 0 && !indexState.isComplete(partitioner);
+                remainingRows--) {
+            PartitionId partition = PartitionId.of(indexState.listingIndex() / 2);
+            boolean isStrong = indexState.listingIndex() % 2 == 1;
             byte[] prefix = RowKeys.listing(partition, step.bucket(), new byte[0]);
-            List<byte[]> listed =
+            List<byte[]> listingKeys =
                     keys(
-                            ofCells ? ShardTable.CELL_LISTING : ShardTable.LISTING,
+                            isStrong ? ShardTable.REGISTER_LISTING : ShardTable.LISTING,
                             prefix,
-                            RowKeys.listing(partition, step.bucket(), feed.after()),
-                            left);
-            for (byte[] row : listed) {
+                            RowKeys.listing(partition, step.bucket(), indexState.after()),
+                            remainingRows);
+            for (byte[] row : listingKeys) {
                 if (bytes >= MAX_STEP_BYTES) {
-                    return feed;
+                    return indexState;
                 }
                 byte[] key = Arrays.copyOfRange(row, prefix.length, row.length);
-                bytes += index(step, row, ofCells);
-                feed = new ChangeRows.Feed(feed.id(), feed.list(), key);
+                bytes += indexKey(step, row, isStrong);
+                indexState =
+                        new ChangeIndexRows.IndexState(
+                                indexState.feedId(), indexState.listingIndex(), key);
             }
-            if (listed.size() < left) {
-                feed = new ChangeRows.Feed(feed.id(), feed.list() + 1, new byte[0]);
+            if (listingKeys.size() < remainingRows) {
+                indexState =
+                        new ChangeIndexRows.IndexState(
+                                indexState.feedId(), indexState.listingIndex() + 1, new byte[0]);
             }
-            left -= listed.size();
+            remainingRows -= listingKeys.size();
         }
-        return feed;
+        return indexState;
     }
 
     /** Returns the bytes read. A corrupt key gets its row when it is repaired. */
-    private long index(IndexStep step, byte[] listingKey, boolean ofCells) {
+    private long indexKey(ChangeIndexStep step, byte[] listingKey, boolean isStrong) {
         try {
             Key key = KeyCodec.decodeListingKey(ByteBuffer.wrap(listingKey));
             PartitionId partition = partitioner.of(key);
-            if (ofCells) {
-                Cell cell = CellRows.get(rows, partition, key);
-                append(key, true, step.stampOfCell().apply(cell));
-                return cell.sizeBytes();
+            if (isStrong) {
+                RegisterRow registerRow = RegisterRowReader.get(rows, partition, key);
+                append(key, true, step.stampOfRegister().apply(registerRow));
+                return registerRow.sizeBytes();
             }
             ByteBuffer row = rows.get(ShardTable.RECORDS, KeyCodec.recordKey(partition, key));
             Siblings siblings = row == null ? Siblings.NONE : RecordCodec.decode(row).siblings();
             append(key, false, Stamp.of(key, siblings));
             return siblings.sizeBytes();
         } catch (MalformedException e) {
-            rows.damaged(ShardTable.RECORDS, e);
+            rows.reportCorruption(ShardTable.RECORDS, e);
             return 0;
         }
     }
@@ -206,25 +214,27 @@ public final class ChangeIndex {
      * has passed a row that it never saw.
      */
     private boolean clear(String bucket) {
-        for (int kind : List.of(ChangeRows.BY_KEY, ChangeRows.BY_POSITION)) {
-            List<byte[]> some =
+        for (int kind : List.of(ChangeIndexRows.BY_KEY, ChangeIndexRows.BY_POSITION)) {
+            List<byte[]> batch =
                     keys(
                             ShardTable.CHANGES,
-                            ChangeRows.prefix(kind, bucket).toBytes(),
+                            ChangeIndexRows.prefix(kind, bucket).toBytes(),
                             null,
-                            IndexStep.MAX_ROWS);
-            if (!some.isEmpty()) {
-                some.forEach(key -> changes.get().remove(ShardTable.CHANGES, key));
-                put(bucket, new ChangeRows.Feed(0, 0, new byte[0]));
+                            ChangeIndexStep.MAX_ROWS);
+            if (!batch.isEmpty()) {
+                batch.forEach(key -> changes.get().remove(ShardTable.CHANGES, key));
+                put(bucket, new ChangeIndexRows.IndexState(0, 0, new byte[0]));
                 return false;
             }
         }
         changes.get()
-                .remove(ShardTable.CHANGES, ChangeRows.prefix(ChangeRows.FEED, bucket).toBytes());
+                .remove(
+                        ShardTable.CHANGES,
+                        ChangeIndexRows.prefix(ChangeIndexRows.FEED, bucket).toBytes());
         return true;
     }
 
-    private List<byte[]> keys(ShardTable table, byte[] prefix, byte @Nullable [] after, int most) {
+    private List<byte[]> keys(ShardTable table, byte[] prefix, byte @Nullable [] after, int limit) {
         List<byte[]> keys = new ArrayList<>();
         rows.walk(
                 table,
@@ -233,7 +243,7 @@ public final class ChangeIndex {
                 (key, _) -> {
                     keys.add(new byte[key.remaining()]);
                     key.get(key.position(), keys.getLast());
-                    return keys.size() < most;
+                    return keys.size() < limit;
                 });
         return keys;
     }

@@ -13,18 +13,18 @@ import java.nio.ByteBuffer;
  * Encodes and maintains the rows of {@link ShardTable#EXPIRIES}. A row is a key without a value.
  */
 public final class ExpiryRows {
-    private static final int HEAD_BYTES = 1 + Long.BYTES;
+    private static final int HEADER_BYTES = 1 + Long.BYTES;
 
     private ExpiryRows() {}
 
     /** The prefix of all rows of cells, or of records. */
-    public static byte[] prefix(boolean ofCells) {
-        return new byte[] {(byte) (ofCells ? 1 : 0)};
+    public static byte[] prefix(boolean isStrong) {
+        return new byte[] {(byte) (isStrong ? 1 : 0)};
     }
 
-    public static byte[] key(boolean ofCells, long millis, byte[] recordKey) {
-        return ByteBuffer.allocate(HEAD_BYTES + recordKey.length)
-                .put(prefix(ofCells))
+    public static byte[] key(boolean isStrong, long millis, byte[] recordKey) {
+        return ByteBuffer.allocate(HEADER_BYTES + recordKey.length)
+                .put(prefix(isStrong))
                 .putLong(millis)
                 .put(recordKey)
                 .array();
@@ -32,7 +32,7 @@ public final class ExpiryRows {
 
     /** Whether the row is due by this time. A truncated one is, so that decoding reports it. */
     public static boolean isDue(byte[] row, long untilMillis) {
-        return row.length < HEAD_BYTES || ByteBuffer.wrap(row).getLong(1) <= untilMillis;
+        return row.length < HEADER_BYTES || ByteBuffer.wrap(row).getLong(1) <= untilMillis;
     }
 
     public static ExpiryScan.Entry decode(byte[] row) throws MalformedException {
@@ -44,19 +44,23 @@ public final class ExpiryRows {
         try {
             return new ExpiryScan.Entry(
                     millis, new PartitionId(Short.toUnsignedInt(recordKey.getShort(0))), key);
-        } catch (IllegalArgumentException impossible) {
-            throw new MalformedException(String.valueOf(impossible.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
         }
     }
 
     /** Moves a key's row to another time. {@link Value#NEVER} stands for no row. */
     public static void move(
-            RowChanges changes, boolean ofCells, byte[] recordKey, long fromMillis, long toMillis) {
+            RowChanges changes,
+            boolean isStrong,
+            byte[] recordKey,
+            long fromMillis,
+            long toMillis) {
         if (fromMillis != Value.NEVER) {
-            changes.remove(ShardTable.EXPIRIES, key(ofCells, fromMillis, recordKey));
+            changes.remove(ShardTable.EXPIRIES, key(isStrong, fromMillis, recordKey));
         }
         if (toMillis != Value.NEVER) {
-            changes.put(ShardTable.EXPIRIES, key(ofCells, toMillis, recordKey), new byte[0]);
+            changes.put(ShardTable.EXPIRIES, key(isStrong, toMillis, recordKey), new byte[0]);
         }
     }
 }

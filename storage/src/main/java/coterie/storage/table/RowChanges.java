@@ -17,29 +17,29 @@ import org.jspecify.annotations.Nullable;
 public final class RowChanges {
 
     /** The change in the number and size of a target's hints. */
-    record Growth(long hints, long bytes, boolean removed) {
-        static final Growth NONE = new Growth(0, 0, false);
+    record HintDelta(long hints, long bytes, boolean anyRemoved) {
+        static final HintDelta NONE = new HintDelta(0, 0, false);
     }
 
     /** What a row weighs besides key and value. */
     private static final long OVERHEAD_BYTES = 128;
 
     private final Map<ShardTable, NavigableMap<byte[], Row>> rows = new EnumMap<>(ShardTable.class);
-    private final NavigableMap<NodeId, Growth> growth = new TreeMap<>();
-    private final List<Runnable> durable = new ArrayList<>();
-    private volatile SortedSet<NodeId> targets = Collections.emptySortedSet();
-    private @Nullable Boolean startedEmpty;
+    private final NavigableMap<NodeId, HintDelta> hintDeltas = new TreeMap<>();
+    private final List<Runnable> durabilityCallbacks = new ArrayList<>();
+    private volatile SortedSet<NodeId> hintTargets = Collections.emptySortedSet();
+    private @Nullable Boolean mayHaveLostData;
     private long bytes;
 
     /**
      * None yet.
      *
-     * @param maps makes one in the unsigned order of its keys; one that bears readers, where others
-     *     than the writer look at the rows
+     * @param mapFactory makes one in the unsigned order of its keys; one that bears readers, where
+     *     others than the writer look at the rows
      */
-    public RowChanges(Supplier<NavigableMap<byte[], Row>> maps) {
-        for (ShardTable table : ShardTable.BESIDE) {
-            rows.put(table, maps.get());
+    public RowChanges(Supplier<NavigableMap<byte[], Row>> mapFactory) {
+        for (ShardTable table : ShardTable.SIDE_TABLES) {
+            rows.put(table, mapFactory.get());
         }
     }
 
@@ -66,60 +66,60 @@ public final class RowChanges {
     }
 
     private void put(ShardTable table, byte[] key, Row row) {
-        Row before = rows(table).put(key, row);
+        Row previous = rows(table).put(key, row);
         bytes +=
                 row.sizeBytes()
-                        + (before == null ? OVERHEAD_BYTES + key.length : -before.sizeBytes());
+                        + (previous == null ? OVERHEAD_BYTES + key.length : -previous.sizeBytes());
     }
 
-    void grow(NodeId target, long hints, long weightBytes) {
-        Growth before = growthOf(target);
-        if (!targets.contains(target)) {
-            SortedSet<NodeId> more = new TreeSet<>(targets);
-            more.add(target);
-            targets = more;
+    void addHintDelta(NodeId target, long hints, long sizeBytes) {
+        HintDelta previous = hintDeltaOf(target);
+        if (!hintTargets.contains(target)) {
+            SortedSet<NodeId> newTargets = new TreeSet<>(hintTargets);
+            newTargets.add(target);
+            hintTargets = newTargets;
         }
-        growth.put(
+        hintDeltas.put(
                 target,
-                new Growth(
-                        before.hints() + hints,
-                        before.bytes() + weightBytes,
-                        before.removed() || hints < 0));
+                new HintDelta(
+                        previous.hints() + hints,
+                        previous.bytes() + sizeBytes,
+                        previous.anyRemoved() || hints < 0));
     }
 
-    Growth growthOf(NodeId target) {
-        return growth.getOrDefault(target, Growth.NONE);
+    HintDelta hintDeltaOf(NodeId target) {
+        return hintDeltas.getOrDefault(target, HintDelta.NONE);
     }
 
     /** Those among whose hints there are changes. From any thread. */
-    public SortedSet<NodeId> targets() {
-        return targets;
+    public SortedSet<NodeId> hintTargets() {
+        return hintTargets;
     }
 
-    NavigableMap<NodeId, Growth> growth() {
-        return growth;
+    NavigableMap<NodeId, HintDelta> hintDeltas() {
+        return hintDeltas;
     }
 
-    void setStartedEmpty(boolean isSo) {
-        startedEmpty = isSo;
+    void setMayHaveLostData(boolean value) {
+        mayHaveLostData = value;
     }
 
     /**
      * Whether the shard counts as started empty once this is committed.
      *
-     * @param before whether it does until then
+     * @param currentValue whether it does until then
      */
-    public boolean startedEmpty(boolean before) {
-        return startedEmpty == null ? before : startedEmpty;
+    public boolean mayHaveLostData(boolean currentValue) {
+        return mayHaveLostData == null ? currentValue : mayHaveLostData;
     }
 
     void whenDurable(Runnable task) {
-        durable.add(task);
+        durabilityCallbacks.add(task);
     }
 
     /** Whom to tell once this is durable. */
-    public List<Runnable> durable() {
-        return durable;
+    public List<Runnable> durabilityCallbacks() {
+        return durabilityCallbacks;
     }
 
     /** About what they take. */

@@ -19,7 +19,7 @@ public final class RowKeys {
         return out.toBytes();
     }
 
-    public static byte[] target(NodeId target) {
+    public static byte[] hintTargetPrefix(NodeId target) {
         Output out = new Output();
         KeyCodec.encodeTarget(out, target);
         return out.toBytes();
@@ -43,13 +43,13 @@ public final class RowKeys {
         return out.toBytes();
     }
 
-    static byte[] owed(PendingRepair owed) {
+    static byte[] pendingRepair(PendingRepair pendingRepair) {
         Output out = new Output();
-        PendingRepairCodec.encode(out, owed);
+        PendingRepairCodec.encode(out, pendingRepair);
         return out.toBytes();
     }
 
-    static byte[] number(long value) {
+    static byte[] encodeLong(long value) {
         Output out = new Output();
         out.u64(value);
         return out.toBytes();

@@ -39,7 +39,7 @@ public interface Rows {
     }
 
     /** Counts and reports a row that cannot be read. */
-    void damaged(ShardTable table, MalformedException cause);
+    void reportCorruption(ShardTable table, MalformedException cause);
 
     /** Receives the rows of a scan. */
     @FunctionalInterface

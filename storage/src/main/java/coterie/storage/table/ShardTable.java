@@ -18,15 +18,15 @@ public enum ShardTable {
      */
     TOMBSTONES(4, "tombstones"),
     /** By what is owed, which commit noted it last. */
-    OWED(5, "owed"),
+    PENDING_REPAIRS(5, "owed"),
     /** What the shard knows of itself, in a single row. */
     SHARD(6, "shard"),
     /** By partition, the Merkle trees at the last checkpoint or clean shutdown. */
     TREES(7, "trees"),
     /** By partition that partition's own cell, and by record key the cell under the key. */
-    CELLS(8, "cells"),
+    REGISTERS(8, "cells"),
     /** The keys of listed cells by (partition, bucket, key). */
-    CELL_LISTING(9, "cell-listing"),
+    REGISTER_LISTING(9, "cell-listing"),
     /** The records and cells that have a value to free, by (kind, expiry time, record key). */
     EXPIRIES(10, "expiries"),
     /** The keys of buckets with a feed, in the order of their last change. */
@@ -35,14 +35,14 @@ public enum ShardTable {
     FOLDS(12, "folds");
 
     /** Those that hold what a shard keeps beside its records. */
-    public static final List<ShardTable> BESIDE =
+    public static final List<ShardTable> SIDE_TABLES =
             List.of(
                     HINTS,
                     HINT_ORDER,
                     TOMBSTONES,
-                    OWED,
-                    CELLS,
-                    CELL_LISTING,
+                    PENDING_REPAIRS,
+                    REGISTERS,
+                    REGISTER_LISTING,
                     EXPIRIES,
                     CHANGES,
                     FOLDS);
@@ -65,12 +65,12 @@ public enum ShardTable {
      *
      * @throws MalformedException if there is none
      */
-    public static ShardTable logged(int number) throws MalformedException {
-        ShardTable[] all = values();
-        if (number >= all.length || all[number] == SHARD || all[number] == TREES) {
+    public static ShardTable fromLogNumber(int number) throws MalformedException {
+        ShardTable[] tables = values();
+        if (number >= tables.length || tables[number] == SHARD || tables[number] == TREES) {
             throw new MalformedException("a row of the unknown table " + number);
         }
-        return all[number];
+        return tables[number];
     }
 
     /** Its name on disk. */

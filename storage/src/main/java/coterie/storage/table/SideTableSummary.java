@@ -1,7 +1,7 @@
 package coterie.storage.table;
 
 import coterie.ring.NodeId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
@@ -21,16 +21,17 @@ import java.util.function.LongSupplier;
  * is immutable, so any thread may read it.
  *
  * @param hints the counts of the targets that have hints
- * @param owed the pending repairs, each with the number of the last commit that recorded it
- * @param heads the last known position of each target's oldest hint in the order index. The next
- *     search starts there; otherwise each commit would scan all delivered hints that are still in
- *     LMDB
+ * @param pendingRepairs the pending repairs, each with the number of the last commit that recorded
+ *     it
+ * @param oldestHintKeys the last known position of each target's oldest hint in the order index.
+ *     The next search starts there; otherwise each commit would scan all delivered hints that are
+ *     still in LMDB
  * @param hasExpiries whether the expiry index has had a row since the shard was opened
  */
 public record SideTableSummary(
-        SortedMap<NodeId, HintCount> hints,
-        SortedMap<PendingRepair, Long> owed,
-        Map<NodeId, byte[]> heads,
+        SortedMap<NodeId, HintBacklog> hints,
+        SortedMap<PendingRepair, Long> pendingRepairs,
+        Map<NodeId, byte[]> oldestHintKeys,
         boolean hasExpiries) {
 
     /** Of empty tables. */
@@ -43,27 +44,27 @@ public record SideTableSummary(
 
     /** Sums up the tables, once, when the shard is opened: a walk over the order of hints. */
     public static SideTableSummary load(Rows rows) {
-        SortedMap<NodeId, HintCount> hints = new TreeMap<>();
-        SortedMap<PendingRepair, Long> owed = new TreeMap<>();
+        SortedMap<NodeId, HintBacklog> hints = new TreeMap<>();
+        SortedMap<PendingRepair, Long> pendingRepairs = new TreeMap<>();
         rows.walk(
                 ShardTable.HINT_ORDER,
                 new byte[] {0},
                 (key, value) -> {
                     try {
-                        count(hints, KeyCodec.decodeTarget(new Input(key)), value, rows);
+                        countHint(hints, KeyCodec.decodeTarget(new Input(key)), value, rows);
                     } catch (MalformedException e) {
-                        rows.damaged(ShardTable.HINT_ORDER, e);
+                        rows.reportCorruption(ShardTable.HINT_ORDER, e);
                     }
                     return true;
                 });
         rows.walk(
-                ShardTable.OWED,
+                ShardTable.PENDING_REPAIRS,
                 new byte[] {0},
                 (key, value) -> {
                     try {
-                        owed.put(PendingRepairCodec.decode(key), new Input(value).u64());
+                        pendingRepairs.put(PendingRepairCodec.decode(key), new Input(value).u64());
                     } catch (MalformedException e) {
-                        rows.damaged(ShardTable.OWED, e);
+                        rows.reportCorruption(ShardTable.PENDING_REPAIRS, e);
                     }
                     return true;
                 });
@@ -77,7 +78,7 @@ public record SideTableSummary(
                 });
         return new SideTableSummary(
                 Collections.unmodifiableSortedMap(hints),
-                Collections.unmodifiableSortedMap(owed),
+                Collections.unmodifiableSortedMap(pendingRepairs),
                 Map.of(),
                 hasExpiries[0]);
     }
@@ -86,20 +87,21 @@ public record SideTableSummary(
      * A row that cannot be read counts as a hint, the oldest there is, so that somebody looks for
      * it and finds it out.
      */
-    private static void count(
-            SortedMap<NodeId, HintCount> hints, NodeId target, ByteBuffer value, Rows rows) {
-        HintCount before = hints.get(target);
-        long number = before == null ? 0 : before.hints();
-        long bytes = before == null ? 0 : before.bytes();
+    private static void countHint(
+            SortedMap<NodeId, HintBacklog> hints, NodeId target, ByteBuffer value, Rows rows) {
+        HintBacklog existing = hints.get(target);
+        long hintCount = existing == null ? 0 : existing.hints();
+        long bytes = existing == null ? 0 : existing.bytes();
         long oldestMillis = 0;
         try {
-            HintCodec.Row row = HintCodec.decodeRow(value);
-            bytes += row.weightBytes();
-            oldestMillis = before == null ? row.sinceMillis() : before.oldestSinceMillis();
+            HintCodec.OrderIndexRow row = HintCodec.decodeRow(value);
+            bytes += row.accountedBytes();
+            oldestMillis =
+                    existing == null ? row.createdAtMillis() : existing.oldestCreatedAtMillis();
         } catch (MalformedException e) {
-            rows.damaged(ShardTable.HINT_ORDER, e);
+            rows.reportCorruption(ShardTable.HINT_ORDER, e);
         }
-        hints.put(target, new HintCount(target, number + 1, bytes, oldestMillis));
+        hints.put(target, new HintBacklog(target, hintCount + 1, bytes, oldestMillis));
     }
 
     /**
@@ -108,38 +110,39 @@ public record SideTableSummary(
      * @param changes what was committed
      * @param rows as they are now
      */
-    public SideTableSummary after(RowChanges changes, Rows rows) {
-        SortedMap<NodeId, HintCount> newHints = hints;
-        Map<NodeId, byte[]> newHeads = new TreeMap<>(heads);
-        if (!changes.growth().isEmpty()) {
-            SortedMap<NodeId, HintCount> counts = new TreeMap<>(hints);
-            changes.growth()
-                    .forEach((target, growth) ->
-                            grow(
+    public SideTableSummary afterCommit(RowChanges changes, Rows rows) {
+        SortedMap<NodeId, HintBacklog> newHints = hints;
+        Map<NodeId, byte[]> newOldestHintKeys = new TreeMap<>(oldestHintKeys);
+        if (!changes.hintDeltas().isEmpty()) {
+            SortedMap<NodeId, HintBacklog> counts = new TreeMap<>(hints);
+            changes.hintDeltas()
+                    .forEach((target, delta) ->
+                            applyHintDelta(
                                     counts,
                                     target,
-                                    growth,
-                                    () -> oldestSince(target, newHeads, rows)));
+                                    delta,
+                                    () -> findOldestHintMillis(target, newOldestHintKeys, rows)));
             newHints = Collections.unmodifiableSortedMap(counts);
         }
-        SortedMap<PendingRepair, Long> newOwed = new TreeMap<>(owed);
-        changes.rows(ShardTable.OWED)
+        SortedMap<PendingRepair, Long> newPendingRepairs = new TreeMap<>(pendingRepairs);
+        changes.rows(ShardTable.PENDING_REPAIRS)
                 .forEach((key, row) -> {
                     byte[] value = row.value();
                     if (value == null) {
-                        newOwed.remove(decoded(key));
+                        newPendingRepairs.remove(decodePendingRepair(key));
                     } else {
-                        newOwed.put(decoded(key), ByteBuffer.wrap(value).getLong());
+                        newPendingRepairs.put(
+                                decodePendingRepair(key), ByteBuffer.wrap(value).getLong());
                     }
                 });
         return new SideTableSummary(
                 newHints,
-                Collections.unmodifiableSortedMap(newOwed),
-                newHeads,
+                Collections.unmodifiableSortedMap(newPendingRepairs),
+                newOldestHintKeys,
                 hasExpiries || !changes.rows(ShardTable.EXPIRIES).isEmpty());
     }
 
-    private static PendingRepair decoded(byte[] key) {
+    private static PendingRepair decodePendingRepair(byte[] key) {
         try {
             return PendingRepairCodec.decode(ByteBuffer.wrap(key));
         } catch (MalformedException impossible) {
@@ -147,60 +150,63 @@ public record SideTableSummary(
         }
     }
 
-    private static void grow(
-            SortedMap<NodeId, HintCount> counts,
+    private static void applyHintDelta(
+            SortedMap<NodeId, HintBacklog> counts,
             NodeId target,
-            RowChanges.Growth growth,
-            LongSupplier oldestSince) {
-        HintCount before = counts.get(target);
-        HintCount was = before == null ? new HintCount(target, 0, 0, 0) : before;
-        long number = was.hints() + growth.hints();
-        if (number <= 0) {
+            RowChanges.HintDelta delta,
+            LongSupplier oldestHintMillis) {
+        HintBacklog existing = counts.get(target);
+        HintBacklog previous = existing == null ? new HintBacklog(target, 0, 0, 0) : existing;
+        long hintCount = previous.hints() + delta.hints();
+        if (hintCount <= 0) {
             counts.remove(target);
             return;
         }
-        boolean sameOldest = was.hints() > 0 && !growth.removed();
-        long oldest = sameOldest ? was.oldestSinceMillis() : oldestSince.getAsLong();
-        counts.put(target, new HintCount(target, number, was.bytes() + growth.bytes(), oldest));
+        boolean sameOldest = previous.hints() > 0 && !delta.anyRemoved();
+        long oldest = sameOldest ? previous.oldestCreatedAtMillis() : oldestHintMillis.getAsLong();
+        counts.put(
+                target,
+                new HintBacklog(target, hintCount, previous.bytes() + delta.bytes(), oldest));
     }
 
     /**
      * A new hint has a higher number than all before it, so none comes to stand before the head.
      */
-    private static long oldestSince(NodeId target, Map<NodeId, byte[]> heads, Rows rows) {
+    private static long findOldestHintMillis(
+            NodeId target, Map<NodeId, byte[]> oldestHintKeys, Rows rows) {
         Output from = new Output();
         KeyCodec.encodeTarget(from, target);
-        long[] since = {0};
+        long[] sinceMillis = {0};
         rows.walk(
                 ShardTable.HINT_ORDER,
-                heads.getOrDefault(target, from.toBytes()),
+                oldestHintKeys.getOrDefault(target, from.toBytes()),
                 (key, value) -> {
-                    byte[] head = new byte[key.remaining()];
-                    key.get(key.position(), head);
-                    heads.put(target, head);
+                    byte[] oldestKey = new byte[key.remaining()];
+                    key.get(key.position(), oldestKey);
+                    oldestHintKeys.put(target, oldestKey);
                     try {
-                        since[0] = new Input(value).u64();
+                        sinceMillis[0] = new Input(value).u64();
                     } catch (MalformedException e) {
-                        rows.damaged(ShardTable.HINT_ORDER, e);
+                        rows.reportCorruption(ShardTable.HINT_ORDER, e);
                     }
                     return false;
                 });
-        return since[0];
+        return sinceMillis[0];
     }
 
     /** The bytes of a target's hints, 0 if it has none. */
     long bytesOf(NodeId target) {
-        HintCount count = hints.get(target);
+        HintBacklog count = hints.get(target);
         return count == null ? 0 : count.bytes();
     }
 
     /** How many hints there are in all. */
     public long hintCount() {
-        return hints.values().stream().mapToLong(HintCount::hints).sum();
+        return hints.values().stream().mapToLong(HintBacklog::hints).sum();
     }
 
     /** What all hints weigh. */
     public long hintBytes() {
-        return hints.values().stream().mapToLong(HintCount::bytes).sum();
+        return hints.values().stream().mapToLong(HintBacklog::bytes).sum();
     }
 }

@@ -6,12 +6,12 @@ import coterie.storage.Change;
  * The planned change to one slot, and the action that applies it. Nothing changes until the action
  * runs.
  *
- * @param carryOut applies the change; it is not run if another step of the same commit is rejected
+ * @param action applies the change; it is not run if another step of the same commit is rejected
  */
-public record StagedChange(Change change, Runnable carryOut) {
+public record StagedChange(Change change, Runnable action) {
 
     /** Leaves all as it is. */
-    public static StagedChange toLeave(Change change) {
+    public static StagedChange noOp(Change change) {
         return new StagedChange(change, () -> {});
     }
 }

@@ -3,9 +3,9 @@
  * repairs, the index of tombstone records, and cells.
  *
  * <p>Start with {@link coterie.storage.table.ShardTable}, {@link
- * coterie.storage.table.SideTransaction}, {@link coterie.storage.table.SideTableSummary} and {@link
- * coterie.storage.table.BufferedCells}. This package is independent of where the {@link
- * coterie.storage.table.Rows} are stored.
+ * coterie.storage.table.SideTableTransaction}, {@link coterie.storage.table.SideTableSummary} and
+ * {@link coterie.storage.table.BufferedRegisterRows}. This package is independent of where the
+ * {@link coterie.storage.table.Rows} are stored.
  */
 @NullMarked
 package coterie.storage.table;

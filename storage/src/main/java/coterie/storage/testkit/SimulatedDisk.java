@@ -46,50 +46,51 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedDisk {
 
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    private record Before(ShardTable table, byte[] key, byte @Nullable [] row) {}
+    private record UndoEntry(ShardTable table, byte[] key, byte @Nullable [] row) {}
 
-    private record Place(ShardTable table, ByteBuffer key) {}
+    private record RowId(ShardTable table, ByteBuffer key) {}
 
-    private final Map<ShardTable, NavigableMap<byte[], byte[]>> tables = empty();
-    private final Map<ShardTable, NavigableMap<byte[], byte[]>> durable = empty();
-    private final NavigableMap<byte[], byte[]> undamaged = new TreeMap<>(Arrays::compareUnsigned);
+    private final Map<ShardTable, NavigableMap<byte[], byte[]>> tables = emptyTables();
+    private final Map<ShardTable, NavigableMap<byte[], byte[]>> expectedTables = emptyTables();
+    private final NavigableMap<byte[], byte[]> recordsBeforeCorruption =
+            new TreeMap<>(Arrays::compareUnsigned);
 
     /**
      * Rows last logged with bytes that they had before, which do not show whether the log has
      * drained.
      */
-    private final Set<Place> rewritten = new HashSet<>();
+    private final Set<RowId> rowsWithRepeatedValue = new HashSet<>();
 
     private final SimulatedSpace space = new SimulatedSpace();
-    private final SimulatedLog log = new SimulatedLog(space, this::logged);
-    private final Deque<Before> undo = new ArrayDeque<>();
-    private long undoable;
+    private final SimulatedLog log = new SimulatedLog(space, this::onLogged);
+    private final Deque<UndoEntry> undoLog = new ArrayDeque<>();
+    private long lastEntryNumber;
     private @Nullable ShardState state;
     private long usedBytes;
     private long endBytes;
     private long maxTransactionBytes = Long.MAX_VALUE;
-    private int tooLarge;
+    private int oversizedTransactions;
     private boolean failsCursors;
-    private boolean keepsBirth;
+    private boolean keepsActorOfCorruptRecords;
 
-    private static Map<ShardTable, NavigableMap<byte[], byte[]>> empty() {
-        Map<ShardTable, NavigableMap<byte[], byte[]>> all = new EnumMap<>(ShardTable.class);
+    private static Map<ShardTable, NavigableMap<byte[], byte[]>> emptyTables() {
+        Map<ShardTable, NavigableMap<byte[], byte[]>> rowsByTable = new EnumMap<>(ShardTable.class);
         for (ShardTable table : ShardTable.values()) {
-            all.put(table, new TreeMap<>(Arrays::compareUnsigned));
+            rowsByTable.put(table, new TreeMap<>(Arrays::compareUnsigned));
         }
-        return all;
+        return rowsByTable;
     }
 
     /** What it holds now, as a copy of the directory would; it is as sound as any disk. */
     public SimulatedDisk copy() {
         SimulatedDisk copy = new SimulatedDisk();
         tables.forEach((table, rows) -> copy.table(table).putAll(rows));
-        durable.forEach((table, rows) -> copy.durable(table).putAll(rows));
-        copy.undamaged.putAll(undamaged);
-        copy.rewritten.addAll(rewritten);
+        expectedTables.forEach((table, rows) -> copy.expectedRows(table).putAll(rows));
+        copy.recordsBeforeCorruption.putAll(recordsBeforeCorruption);
+        copy.rowsWithRepeatedValue.addAll(rowsWithRepeatedValue);
         log.copyTo(copy.log);
-        copy.undo.addAll(undo);
-        copy.undoable = undoable;
+        copy.undoLog.addAll(undoLog);
+        copy.lastEntryNumber = lastEntryNumber;
         copy.state = state;
         copy.usedBytes = usedBytes;
         copy.endBytes = endBytes;
@@ -97,71 +98,71 @@ public final class SimulatedDisk {
     }
 
     /** Leaves no room on it but the reserve, or not even that. */
-    public void fill(boolean reserveToo) {
-        space.fill(reserveToo);
+    public void fill(boolean includingReserve) {
+        space.fill(includingReserve);
     }
 
     /** Ends all that troubles it. */
-    public void mend() {
-        space.mend();
-        log.fail(0, false, () -> {});
+    public void clearFaults() {
+        space.clearFaults();
+        log.failWrites(0, false, () -> {});
     }
 
     /**
      * Lets the next sync of the log fail.
      *
-     * @param stored whether what it was to write is there nevertheless, and the next try finds
+     * @param reachesDisk whether what it was to write is there nevertheless, and the next try finds
      *     nothing amiss; otherwise the next try fails as well, as if the disk were full
-     * @param failed run when it does
+     * @param onFailure run when it does
      */
-    public void failSync(boolean stored, Runnable failed) {
-        log.fail(stored ? 1 : 2, stored, failed);
+    public void failSync(boolean reachesDisk, Runnable onFailure) {
+        log.failWrites(reachesDisk ? 1 : 2, reachesDisk, onFailure);
     }
 
     /** Lets the syncs of so many groups fail, and whoever tries one again. */
     public void failSyncs(int groups) {
-        log.fail(2 * groups, false, () -> {});
+        log.failWrites(2 * groups, false, () -> {});
     }
 
     /** From now on a record that rots is read as an empty one under its old actor. */
-    public void keepBirths() {
-        keepsBirth = true;
+    public void keepActorOfCorruptRecords() {
+        keepsActorOfCorruptRecords = true;
     }
 
     // What a start finds
 
     /** The rows of a table that a start finds, in order. */
-    public NavigableMap<byte[], byte[]> found(ShardTable table) {
-        return Collections.unmodifiableNavigableMap(durable(table));
+    public NavigableMap<byte[], byte[]> recoverableRows(ShardTable table) {
+        return Collections.unmodifiableNavigableMap(expectedRows(table));
     }
 
-    private NavigableMap<byte[], byte[]> durable(ShardTable table) {
-        return Objects.requireNonNull(durable.get(table));
+    private NavigableMap<byte[], byte[]> expectedRows(ShardTable table) {
+        return Objects.requireNonNull(expectedTables.get(table));
     }
 
     /** Whether nobody has acknowledged since it was made that it may have forgotten something. */
-    public boolean isStartedEmpty() {
-        return state == null || state.startedEmpty();
+    public boolean mayHaveLostData() {
+        return state == null || state.mayHaveLostData();
     }
 
     /** Throws if an engine that was opened just now holds anything else. */
     public void checkRecovered() {
         for (ShardTable table : ShardTable.values()) {
-            boolean isOfShard = table == ShardTable.SHARD || table == ShardTable.TREES;
-            if (!isOfShard && !equal(table(table), durable(table))) {
+            boolean isUnlogged = table == ShardTable.SHARD || table == ShardTable.TREES;
+            if (!isUnlogged && !haveSameRows(table(table), expectedRows(table))) {
                 throw new IllegalStateException("a start did not find what was synced: " + table);
             }
         }
     }
 
-    private static boolean equal(
-            NavigableMap<byte[], byte[]> one, NavigableMap<byte[], byte[]> other) {
-        if (one.size() != other.size()) {
+    private static boolean haveSameRows(
+            NavigableMap<byte[], byte[]> first, NavigableMap<byte[], byte[]> second) {
+        if (first.size() != second.size()) {
             return false;
         }
-        Iterator<byte[]> values = other.values().iterator();
-        Iterator<byte[]> keys = other.keySet().iterator();
-        return one.entrySet().stream()
+        Iterator<byte[]> values = second.values().iterator();
+        Iterator<byte[]> keys = second.keySet().iterator();
+        return first.entrySet().stream()
                 .allMatch(row ->
                         Arrays.equals(row.getKey(), keys.next())
                                 && Arrays.equals(row.getValue(), values.next()));
@@ -174,17 +175,19 @@ public final class SimulatedDisk {
      * to go into the tables. Returns whether it has.
      */
     public boolean corrupt(ShardTable table, byte[] key) {
-        byte[] row = durable(table).get(key);
-        if (row == null || !isReadFromTable(table, key) || undamaged.containsKey(key)) {
+        byte[] row = expectedRows(table).get(key);
+        if (row == null
+                || !isReadFromTable(table, key)
+                || recordsBeforeCorruption.containsKey(key)) {
             return false;
         }
         if (table == ShardTable.RECORDS) {
-            undamaged.put(key, row);
+            recordsBeforeCorruption.put(key, row);
         }
-        byte[] damaged = row.clone();
-        damaged[damaged.length - 1] ^= 0x40;
-        durable(table).put(key, damaged);
-        table(table).put(key, damaged);
+        byte[] corrupted = row.clone();
+        corrupted[corrupted.length - 1] ^= 0x40;
+        expectedRows(table).put(key, corrupted);
+        table(table).put(key, corrupted);
         return true;
     }
 
@@ -202,28 +205,29 @@ public final class SimulatedDisk {
 
     private boolean isReadFromTable(ShardTable table, byte[] key) {
         // Between the pieces of a drain the log still holds what the tables have taken.
-        return !table(ShardTable.SHARD).containsKey(Tables.UNFINISHED_KEY)
-                && Arrays.equals(durable(table).get(key), table(table).get(key))
-                && !rewritten.contains(new Place(table, ByteBuffer.wrap(key)));
+        return !table(ShardTable.SHARD).containsKey(Tables.PARTIAL_FLUSH_KEY)
+                && Arrays.equals(expectedRows(table).get(key), table(table).get(key))
+                && !rowsWithRepeatedValue.contains(new RowId(table, ByteBuffer.wrap(key)));
     }
 
     /** Loses a record, as if it had never been. Returns whether there was one in the tables. */
-    public boolean lose(PartitionId partition, Key key) {
+    public boolean loseRecord(PartitionId partition, Key key) {
         byte[] recordKey = KeyCodec.recordKey(partition, key);
         Output out = new Output(KeyCodec.MAX_BYTES);
         KeyCodec.encodeListingKey(out, partition, key.bucket(), key.bytes());
         byte[] listingKey = out.toBytes();
-        boolean had =
-                durable(ShardTable.RECORDS).containsKey(recordKey)
+        boolean existed =
+                expectedRows(ShardTable.RECORDS).containsKey(recordKey)
                         && isReadFromTable(ShardTable.RECORDS, recordKey);
-        if (had) {
-            undamaged.remove(recordKey);
-            for (Map<ShardTable, NavigableMap<byte[], byte[]>> all : List.of(tables, durable)) {
-                Objects.requireNonNull(all.get(ShardTable.RECORDS)).remove(recordKey);
-                Objects.requireNonNull(all.get(ShardTable.LISTING)).remove(listingKey);
+        if (existed) {
+            recordsBeforeCorruption.remove(recordKey);
+            for (Map<ShardTable, NavigableMap<byte[], byte[]>> rowsByTable :
+                    List.of(tables, expectedTables)) {
+                Objects.requireNonNull(rowsByTable.get(ShardTable.RECORDS)).remove(recordKey);
+                Objects.requireNonNull(rowsByTable.get(ShardTable.LISTING)).remove(listingKey);
             }
         }
-        return had;
+        return existed;
     }
 
     /** Loses the saved Merkle trees, so that the next start has to rebuild them. */
@@ -233,9 +237,9 @@ public final class SimulatedDisk {
 
     // What an engine stands on
 
-    public Engine.Disk opened(StorageSettings settings) {
+    public Engine.Disk open(StorageSettings settings) {
         return new Engine.Disk(
-                new SimulatedTables(this, settings.map().maxBytes()),
+                new SimulatedTables(this, settings.mapSize().maxBytes()),
                 log,
                 space.withReserve(settings.reserveBytes()));
     }
@@ -245,7 +249,7 @@ public final class SimulatedDisk {
         failsCursors = true;
     }
 
-    NavigableMap<byte[], byte[]> readable(ShardTable table) {
+    NavigableMap<byte[], byte[]> tableForCursor(ShardTable table) {
         if (failsCursors) {
             throw new IllegalStateException("the disk cannot be read");
         }
@@ -256,20 +260,21 @@ public final class SimulatedDisk {
         return Objects.requireNonNull(tables.get(table));
     }
 
-    byte @Nullable [] stored(ShardTable table, byte[] key, Reader reader) {
-        byte[] sound =
-                keepsBirth && table == ShardTable.RECORDS && reader == Reader.WRITER
-                        ? undamaged.get(key)
+    byte @Nullable [] readRow(ShardTable table, byte[] key, Reader reader) {
+        byte[] intactRow =
+                keepsActorOfCorruptRecords && table == ShardTable.RECORDS && reader == Reader.WRITER
+                        ? recordsBeforeCorruption.get(key)
                         : null;
-        return sound == null ? table(table).get(key) : asEmpty(sound);
+        return intactRow == null ? table(table).get(key) : withoutSiblings(intactRow);
     }
 
-    private static byte[] asEmpty(byte[] row) {
+    private static byte[] withoutSiblings(byte[] row) {
         try {
             StoredRecord record = RecordCodec.decode(ByteBuffer.wrap(row));
             Output out = new Output();
             RecordCodec.encode(
-                    out, new StoredRecord(Siblings.NONE, record.copies(), record.actor(), false));
+                    out,
+                    new StoredRecord(Siblings.NONE, record.replicaCount(), record.actor(), false));
             return out.toBytes();
         } catch (MalformedException impossible) {
             throw new IllegalStateException(impossible);
@@ -277,31 +282,31 @@ public final class SimulatedDisk {
     }
 
     /** LMDB writes each changed page again, so a full disk may still take small transactions. */
-    public void limitTransactions(long maxBytes) {
+    public void setMaxTransactionBytes(long maxBytes) {
         maxTransactionBytes = maxBytes;
     }
 
     /** How many transactions were beyond that limit. */
-    public int tooLarge() {
-        return tooLarge;
+    public int oversizedTransactions() {
+        return oversizedTransactions;
     }
 
-    void admit(long transactionBytes) throws IOException {
+    void checkTransactionSize(long transactionBytes) throws IOException {
         if (transactionBytes > maxTransactionBytes) {
-            tooLarge++;
+            oversizedTransactions++;
             throw new FullException();
         }
     }
 
-    void makeRoom(long growth, long maxBytes) throws IOException {
-        long after = usedBytes + growth;
-        boolean fits = after <= endBytes || (!space.isFull() && after <= maxBytes);
-        if (log.isDying()
-                || !(fits || growth <= 0 || (space.isFull() && space.usableBytes() > 0))) {
+    void allocate(long growthBytes, long maxBytes) throws IOException {
+        long newUsedBytes = usedBytes + growthBytes;
+        boolean fits = newUsedBytes <= endBytes || (!space.isFull() && newUsedBytes <= maxBytes);
+        if (log.isCrashing()
+                || !(fits || growthBytes <= 0 || (space.isFull() && space.usableBytes() > 0))) {
             throw new FullException();
         }
-        usedBytes = after;
-        endBytes = Math.max(endBytes, after);
+        usedBytes = newUsedBytes;
+        endBytes = Math.max(endBytes, newUsedBytes);
     }
 
     void store(ShardTable table, byte @Nullable [] key, byte @Nullable [] value) {
@@ -315,11 +320,11 @@ public final class SimulatedDisk {
     }
 
     /** A transaction is stored: what it says of the shard counts unless the log says more. */
-    void committed() throws IOException {
+    void onCommitted() throws IOException {
         byte[] row = table(ShardTable.SHARD).firstEntry().getValue();
         try {
             ShardState stored = ShardState.decode(ByteBuffer.wrap(row));
-            if (state == null || stored.commits() >= state.commits()) {
+            if (state == null || stored.commitNumber() >= state.commitNumber()) {
                 state = stored;
             }
         } catch (MalformedException impossible) {
@@ -336,23 +341,25 @@ public final class SimulatedDisk {
     }
 
     /** An entry is in force until another one is written under its number. */
-    private void logged(WrittenEntry entry) throws IOException {
-        if (entry.number() == undoable) {
-            while (!undo.isEmpty()) {
-                Before before = undo.removeLast();
-                put(before.table(), before.key(), before.row());
+    private void onLogged(WrittenEntry entry) throws IOException {
+        if (entry.number() == lastEntryNumber) {
+            while (!undoLog.isEmpty()) {
+                UndoEntry undoEntry = undoLog.removeLast();
+                put(undoEntry.table(), undoEntry.key(), undoEntry.row());
             }
         }
-        undo.clear();
-        undoable = entry.number();
+        undoLog.clear();
+        lastEntryNumber = entry.number();
         try {
             state =
                     LogEntry.decode(
                             entry.bytes(),
                             (key, delta) ->
-                                    Objects.requireNonNull(delta.complete(durableSiblings(key))),
+                                    Objects.requireNonNull(
+                                            delta.fillInOmittedValues(durableSiblings(key))),
                             (table, key, row) -> {
-                                undo.add(new Before(table, key, durable(table).get(key)));
+                                undoLog.add(
+                                        new UndoEntry(table, key, expectedRows(table).get(key)));
                                 put(table, key, Row.copyOf(row).value());
                             });
         } catch (MalformedException impossible) {
@@ -362,7 +369,7 @@ public final class SimulatedDisk {
 
     private Siblings durableSiblings(byte[] recordKey) {
         try {
-            byte[] row = Objects.requireNonNull(durable(ShardTable.RECORDS).get(recordKey));
+            byte[] row = Objects.requireNonNull(expectedRows(ShardTable.RECORDS).get(recordKey));
             return RecordCodec.decode(ByteBuffer.wrap(row)).siblings();
         } catch (MalformedException impossible) {
             throw new IllegalStateException(impossible);
@@ -371,25 +378,25 @@ public final class SimulatedDisk {
 
     private void put(ShardTable table, byte[] key, byte @Nullable [] row) {
         if (table == ShardTable.RECORDS) {
-            undamaged.remove(key);
+            recordsBeforeCorruption.remove(key);
         }
-        Place place = new Place(table, ByteBuffer.wrap(key));
+        RowId rowId = new RowId(table, ByteBuffer.wrap(key));
         if (row != null
-                && (Arrays.equals(durable(table).get(key), row)
+                && (Arrays.equals(expectedRows(table).get(key), row)
                         || Arrays.equals(table(table).get(key), row))) {
-            rewritten.add(place);
+            rowsWithRepeatedValue.add(rowId);
         } else {
-            rewritten.remove(place);
+            rowsWithRepeatedValue.remove(rowId);
         }
         if (row == null) {
-            durable(table).remove(key);
+            expectedRows(table).remove(key);
         } else {
-            durable(table).put(key, row);
+            expectedRows(table).put(key, row);
         }
     }
 
-    /** The process dies while this runs, see {@link SimulatedLog#whileDying}. */
-    void whileDying(RandomGenerator random, Runnable last) {
-        log.whileDying(random, last);
+    /** The process dies while this runs, see {@link SimulatedLog#crashDuring}. */
+    void crashDuring(RandomGenerator random, Runnable task) {
+        log.crashDuring(random, task);
     }
 }

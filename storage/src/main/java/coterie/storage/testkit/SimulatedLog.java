@@ -1,7 +1,7 @@
 package coterie.storage.testkit;
 
 import coterie.storage.log.Segment;
-import coterie.storage.log.Segments;
+import coterie.storage.log.SegmentStore;
 import coterie.storage.testkit.SimulatedSpace.FullException;
 import java.io.IOException;
 import java.util.List;
@@ -11,28 +11,28 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** In-memory commit log segments, whose syncs can fail or be interrupted. */
-public final class SimulatedLog implements Segments {
+public final class SimulatedLog implements SegmentStore {
 
     private static final long SEGMENT_BYTES = 16 * Segment.PAGE_BYTES;
 
     /** Receives each entry that has reached the disk, whatever outcome its writer was told. */
-    interface Reader {
-        void read(WrittenEntry entry) throws IOException;
+    interface EntryListener {
+        void onEntry(WrittenEntry entry) throws IOException;
     }
 
     private final SimulatedSpace space;
-    private final Reader reader;
+    private final EntryListener listener;
     private final SortedMap<Integer, SimulatedSegment> segments = new TreeMap<>();
     private int failingWrites;
-    private boolean storesFailing;
+    private boolean failedWritesReachDisk;
     private boolean failsSyncs;
     private Runnable onFailure = () -> {};
-    private @Nullable RandomGenerator dying;
-    private boolean died;
+    private @Nullable RandomGenerator crashRandom;
+    private boolean hasCrashed;
 
-    SimulatedLog(SimulatedSpace space, Reader reader) {
+    SimulatedLog(SimulatedSpace space, EntryListener listener) {
         this.space = space;
-        this.reader = reader;
+        this.listener = listener;
     }
 
     void copyTo(SimulatedLog other) {
@@ -51,7 +51,7 @@ public final class SimulatedLog implements Segments {
 
     @Override
     public Segment create(int index, long bytes) throws IOException {
-        if (space.isFull() || dying != null) {
+        if (space.isFull() || crashRandom != null) {
             throw new FullException();
         }
         SimulatedSegment segment = new SimulatedSegment(this, index, bytes);
@@ -59,15 +59,15 @@ public final class SimulatedLog implements Segments {
         return segment;
     }
 
-    void deleted(int segment) {
+    void onDeleted(int segment) {
         segments.remove(segment);
     }
 
     /** Lets so many writes fail. */
-    void fail(int writes, boolean stored, Runnable failed) {
+    void failWrites(int writes, boolean reachDisk, Runnable failureListener) {
         failingWrites = writes;
-        storesFailing = stored;
-        onFailure = failed;
+        failedWritesReachDisk = reachDisk;
+        onFailure = failureListener;
     }
 
     /** From now on no segment can be synced without a write. */
@@ -75,7 +75,7 @@ public final class SimulatedLog implements Segments {
         failsSyncs = true;
     }
 
-    void synced() throws IOException {
+    void onSync() throws IOException {
         if (failsSyncs) {
             throw new IOException("the log cannot be synced");
         }
@@ -83,42 +83,44 @@ public final class SimulatedLog implements Segments {
 
     /** How much of a write reaches the disk. */
     int sectorsWritten(int sectors) {
-        RandomGenerator random = dying;
+        RandomGenerator random = crashRandom;
         if (random != null) {
-            boolean isLast = !died;
-            died = true;
-            return isLast ? random.nextInt(sectors + 1) : 0;
+            boolean isTornWrite = !hasCrashed;
+            hasCrashed = true;
+            return isTornWrite ? random.nextInt(sectors + 1) : 0;
         }
-        return failingWrites > 0 && !storesFailing ? 0 : sectors;
+        return failingWrites > 0 && !failedWritesReachDisk ? 0 : sectors;
     }
 
     /** A write ends: with an entry that is there, or null. */
-    void written(@Nullable WrittenEntry entry) throws IOException {
+    void onWritten(@Nullable WrittenEntry entry) throws IOException {
         if (entry != null) {
-            reader.read(entry);
+            listener.onEntry(entry);
         }
-        if (dying != null) {
+        if (crashRandom != null) {
             throw new IOException("the process is dead");
         }
         if (failingWrites > 0) {
             failingWrites--;
             onFailure.run();
-            throw storesFailing ? new IOException("the disk is moody") : new FullException();
+            throw failedWritesReachDisk
+                    ? new IOException("the disk is moody")
+                    : new FullException();
         }
     }
 
-    boolean isDying() {
-        return dying != null;
+    boolean isCrashing() {
+        return crashRandom != null;
     }
 
     /**
      * The process dies while this runs: of the first write some part may still reach the disk, and
      * nothing after it does.
      */
-    void whileDying(RandomGenerator random, Runnable last) {
-        dying = random;
-        died = false;
-        last.run();
-        dying = null;
+    void crashDuring(RandomGenerator random, Runnable task) {
+        crashRandom = random;
+        hasCrashed = false;
+        task.run();
+        crashRandom = null;
     }
 }

@@ -34,48 +34,48 @@ final class SimulatedSegment implements Segment {
     }
 
     @Override
-    public long bytes() {
+    public long sizeBytes() {
         return bytes;
     }
 
     @Override
-    public void write(byte[] entry, int length, long at) throws IOException {
+    public void write(byte[] entry, int length, long position) throws IOException {
         int sectors = log.sectorsWritten(length / SECTOR_BYTES);
         for (int from = 0; from < sectors * SECTOR_BYTES; from += PAGE_BYTES) {
-            int page = (int) ((at + from) / PAGE_BYTES);
-            byte[] after = pages.getOrDefault(page, new byte[PAGE_BYTES]).clone();
-            int part = Math.min(PAGE_BYTES, sectors * SECTOR_BYTES - from);
-            System.arraycopy(entry, from, after, 0, part);
-            pages.put(page, after);
+            int page = (int) ((position + from) / PAGE_BYTES);
+            byte[] updatedPage = pages.getOrDefault(page, new byte[PAGE_BYTES]).clone();
+            int chunkBytes = Math.min(PAGE_BYTES, sectors * SECTOR_BYTES - from);
+            System.arraycopy(entry, from, updatedPage, 0, chunkBytes);
+            pages.put(page, updatedPage);
         }
-        byte[] there = new byte[length];
-        read(at, length).get(there);
-        log.written(WrittenEntry.found(entry, there));
+        byte[] storedBytes = new byte[length];
+        read(position, length).get(storedBytes);
+        log.onWritten(WrittenEntry.ifComplete(entry, storedBytes));
     }
 
     /** What a crash has left here is on the disk. */
     @Override
     public void sync() throws IOException {
-        log.synced();
+        log.onSync();
     }
 
     @Override
-    public ByteBuffer read(long at, int length) {
-        ByteBuffer all = ByteBuffer.allocate(length);
-        int first = (int) (at / PAGE_BYTES);
-        int offset = (int) (at % PAGE_BYTES);
-        for (int page = first; page * (long) PAGE_BYTES < at + length; page++) {
+    public ByteBuffer read(long position, int length) {
+        ByteBuffer buffer = ByteBuffer.allocate(length);
+        int firstPage = (int) (position / PAGE_BYTES);
+        int offset = (int) (position % PAGE_BYTES);
+        for (int page = firstPage; page * (long) PAGE_BYTES < position + length; page++) {
             byte[] content = pages.get(page);
-            int from = page == first ? offset : 0;
-            int part = Math.min(PAGE_BYTES - from, all.remaining());
-            all.put(content == null ? new byte[PAGE_BYTES] : content, from, part);
+            int from = page == firstPage ? offset : 0;
+            int chunkBytes = Math.min(PAGE_BYTES - from, buffer.remaining());
+            buffer.put(content == null ? new byte[PAGE_BYTES] : content, from, chunkBytes);
         }
-        return all.flip();
+        return buffer.flip();
     }
 
     @Override
     public void delete() {
-        log.deleted(index);
+        log.onDeleted(index);
     }
 
     @Override

@@ -5,7 +5,6 @@ import coterie.storage.Mailbox;
 import coterie.storage.core.Engine;
 import coterie.storage.core.EngineRuntime;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.core.UpdateQueue.Work;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ResourceBundle;
@@ -23,7 +22,7 @@ public final class SimulatedShard implements EngineRuntime {
 
     /** Runs a task after a delay in virtual time. */
     @FunctionalInterface
-    public interface Delay {
+    public interface Scheduler {
 
         /** Runs the task once the time has passed. */
         void after(long nanos, Runnable task);
@@ -34,38 +33,41 @@ public final class SimulatedShard implements EngineRuntime {
      *
      * @param syncNanos how long the next sync takes
      */
-    public record World(
+    public record ShardEnvironment(
             Mailbox mailbox,
-            Delay delay,
+            Scheduler scheduler,
             LongSupplier nanos,
             LongSupplier wallMillis,
             LongSupplier syncNanos,
             RandomGenerator random) {}
 
-    private final World world;
+    private final ShardEnvironment environment;
     private final SimulatedDisk disk;
     private final Engine engine;
-    private @Nullable Drain drain;
-    private @Nullable Runnable closed;
+    private @Nullable PendingCommit pendingCommit;
+    private @Nullable Runnable onClosed;
     private boolean busy;
-    private boolean woken;
+    private boolean isWakeRequested;
     private boolean syncing;
     private boolean finished;
-    private boolean dead;
-    private long timers;
+    private boolean crashed;
+    private long latestTimerId;
     private BooleanSupplier rejectsReads = () -> false;
 
     /** Opens the shard that the disk holds, or makes one. */
     public SimulatedShard(
-            SimulatedDisk disk, Partitioner partitioner, StorageSettings settings, World world) {
+            SimulatedDisk disk,
+            Partitioner partitioner,
+            StorageSettings settings,
+            ShardEnvironment environment) {
         this.disk = disk;
-        this.world = world;
+        this.environment = environment;
         try {
-            engine = Engine.open(disk.opened(settings), this, partitioner, settings);
+            engine = Engine.open(disk.open(settings), this, partitioner, settings);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        engine.logDeltas();
+        engine.enableDeltaLogging();
         disk.checkRecovered();
     }
 
@@ -74,18 +76,18 @@ public final class SimulatedShard implements EngineRuntime {
     }
 
     /** Soon the tables take over all that is in the log. */
-    public void drain() {
-        engine.writer().wantDrain();
+    public void requestFlush() {
+        engine.writer().requestFlush();
     }
 
     /** From now on scans and listings are rejected as often as this says. */
-    public void rejectReads(BooleanSupplier rejects) {
-        rejectsReads = rejects;
+    public void rejectReads(BooleanSupplier shouldReject) {
+        rejectsReads = shouldReject;
     }
 
     /** Whether the log holds anything that the tables do not. */
-    public boolean isAhead() {
-        return engine.layers().isOverTables();
+    public boolean hasUnflushedWrites() {
+        return engine.buffers().hasUnflushedEntries();
     }
 
     /**
@@ -93,20 +95,20 @@ public final class SimulatedShard implements EngineRuntime {
      * nobody hears from the engine again.
      */
     public void crash() {
-        if (dead) {
+        if (crashed) {
             return;
         }
-        dead = true;
-        Drain draining = drain;
-        if (draining != null && world.random().nextBoolean()) {
-            draining.run();
+        crashed = true;
+        PendingCommit commit = pendingCommit;
+        if (commit != null && environment.random().nextBoolean()) {
+            commit.run();
         }
         if (syncing) {
-            disk.whileDying(world.random(), this::syncInVain);
+            disk.crashDuring(environment.random(), this::syncIgnoringFailure);
         }
     }
 
-    private void syncInVain() {
+    private void syncIgnoringFailure() {
         try {
             engine.writer().sync();
         } catch (IOException | RuntimeException _) {
@@ -114,12 +116,13 @@ public final class SimulatedShard implements EngineRuntime {
         }
     }
 
-    private void later(long nanos, Runnable task) {
-        world.delay()
+    private void schedule(long nanos, Runnable task) {
+        environment
+                .scheduler()
                 .after(
                         nanos,
                         () -> {
-                            if (!dead) {
+                            if (!crashed) {
                                 task.run();
                             }
                         });
@@ -127,17 +130,17 @@ public final class SimulatedShard implements EngineRuntime {
 
     @Override
     public void wakeWriter() {
-        woken = true;
+        isWakeRequested = true;
         if (!busy && !finished) {
             busy = true;
-            later(0, this::turn);
+            schedule(0, this::runWriterIteration);
         }
     }
 
     /**
      * No disk here fails permanently, so that whatever stops a shard is a mistake in the engine.
      */
-    private static void guarded(EngineRuntime.Work work) {
+    private static void runUnchecked(EngineRuntime.DiskTask work) {
         try {
             work.run();
         } catch (IOException e) {
@@ -145,43 +148,43 @@ public final class SimulatedShard implements EngineRuntime {
         }
     }
 
-    private void turn() {
-        woken = false;
-        guarded(() -> {
+    private void runWriterIteration() {
+        isWakeRequested = false;
+        runUnchecked(() -> {
             if (engine.writer().isFinished()) {
                 finish();
-            } else if (engine.writer().begin()) {
+            } else if (engine.writer().applyQueued()) {
                 // Once the group is shown: whoever keeps account of all writes hears of it first.
                 post(() -> {
                     syncing = true;
-                    later(world.syncNanos().getAsLong(), this::sync);
+                    schedule(environment.syncNanos().getAsLong(), this::sync);
                 });
             } else {
-                proceed();
+                finishIteration();
             }
         });
     }
 
     private void sync() {
-        guarded(() -> {
+        runUnchecked(() -> {
             syncing = false;
             engine.writer().sync();
-            proceed();
+            finishIteration();
         });
     }
 
-    private void proceed() throws IOException {
-        engine.writer().proceed();
+    private void finishIteration() throws IOException {
+        engine.writer().runMaintenance();
         busy = false;
-        long wait = engine.writer().waitNanos();
-        long timer = ++timers;
-        if (woken || wait == 0) {
+        long waitNanos = engine.writer().waitNanos();
+        long timerId = ++latestTimerId;
+        if (isWakeRequested || waitNanos == 0) {
             wakeWriter();
-        } else if (wait < Long.MAX_VALUE) {
-            later(
-                    wait,
+        } else if (waitNanos < Long.MAX_VALUE) {
+            schedule(
+                    waitNanos,
                     () -> {
-                        if (timer == timers) {
+                        if (timerId == latestTimerId) {
                             wakeWriter();
                         }
                     });
@@ -191,39 +194,39 @@ public final class SimulatedShard implements EngineRuntime {
     private void finish() throws IOException {
         engine.writer().finish();
         finished = true;
-        Runnable told = closed;
-        if (told != null) {
-            post(told);
+        Runnable callback = onClosed;
+        if (callback != null) {
+            post(callback);
         }
     }
 
     @Override
-    public void close(Runnable release, Runnable then) {
-        closed = then;
+    public void close(Runnable release, Runnable callback) {
+        onClosed = callback;
         if (finished) {
-            post(then);
+            post(callback);
         }
     }
 
     /** A commit to the tables, which completes later, or immediately if a caller waits for it. */
-    private final class Drain implements Commit {
+    private final class PendingCommit implements Commit {
 
-        private final Work work;
+        private final DiskTask work;
         private boolean done;
-        private @Nullable IOException fault;
+        private @Nullable IOException failure;
 
-        Drain(Work work) {
+        PendingCommit(DiskTask work) {
             this.work = work;
         }
 
         private void run() {
             if (!done) {
                 done = true;
-                drain = null;
+                pendingCommit = null;
                 try {
                     work.run();
                 } catch (IOException e) {
-                    fault = e;
+                    failure = e;
                 }
                 wakeWriter();
             }
@@ -237,25 +240,26 @@ public final class SimulatedShard implements EngineRuntime {
         @Override
         public void await() throws IOException {
             run();
-            if (fault != null) {
-                throw fault;
+            if (failure != null) {
+                throw failure;
             }
         }
     }
 
     @Override
-    public Commit commit(Work work) {
-        Drain begun = new Drain(work);
-        drain = begun;
-        later(world.syncNanos().getAsLong(), begun::run);
-        return begun;
+    public Commit startCommit(DiskTask work) {
+        PendingCommit commit = new PendingCommit(work);
+        pendingCommit = commit;
+        schedule(environment.syncNanos().getAsLong(), commit::run);
+        return commit;
     }
 
     @Override
     public void post(Runnable task) {
-        world.mailbox()
+        environment
+                .mailbox()
                 .post(() -> {
-                    if (!dead) {
+                    if (!crashed) {
                         task.run();
                     }
                 });
@@ -263,44 +267,44 @@ public final class SimulatedShard implements EngineRuntime {
 
     @Override
     public long nanos() {
-        return world.nanos().getAsLong();
+        return environment.nanos().getAsLong();
     }
 
     @Override
     public long wallMillis() {
-        return world.wallMillis().getAsLong();
+        return environment.wallMillis().getAsLong();
     }
 
     @Override
     public RandomGenerator random() {
-        return world.random();
+        return environment.random();
     }
 
     @Override
-    public System.Logger log() {
-        return Silence.SILENCE;
+    public System.Logger logger() {
+        return NoOpLogger.INSTANCE;
     }
 
     @Override
-    public boolean readMuch(boolean isUrgent, Runnable task) {
-        boolean takes = !dead && !rejectsReads.getAsBoolean();
-        if (takes) {
+    public boolean submitBackgroundRead(boolean isUrgent, Runnable task) {
+        boolean isAccepted = !crashed && !rejectsReads.getAsBoolean();
+        if (isAccepted) {
             task.run();
         }
-        return takes;
+        return isAccepted;
     }
 
     @Override
-    public <T> void read(Lookup<T> lookup, Consumer<T> listener) {
-        T found = dead ? null : lookup.read().get();
-        if (found != null) {
-            listener.accept(found);
+    public <T> void read(PointRead<T> lookup, Consumer<T> listener) {
+        T result = crashed ? null : lookup.read().get();
+        if (result != null) {
+            listener.accept(result);
         }
     }
 
     /** A logger that discards everything, because simulated disks fail on purpose. */
-    private enum Silence implements System.Logger {
-        SILENCE;
+    private enum NoOpLogger implements System.Logger {
+        INSTANCE;
 
         @Override
         public String getName() {
@@ -315,14 +319,14 @@ public final class SimulatedShard implements EngineRuntime {
         @Override
         public void log(
                 Level level,
-                @Nullable ResourceBundle words,
+                @Nullable ResourceBundle bundle,
                 String message,
                 @Nullable Throwable thrown) {}
 
         @Override
         public void log(
                 Level level,
-                @Nullable ResourceBundle words,
+                @Nullable ResourceBundle bundle,
                 String message,
                 @Nullable Object @Nullable ... parameters) {}
     }

@@ -6,7 +6,7 @@ import java.io.IOException;
 /** The free space of a simulated disk: plenty, only the reserve, or none. */
 public final class SimulatedSpace implements DiskSpace {
 
-    private static final long PLENTY_BYTES = 1L << 40;
+    private static final long DEFAULT_FREE_BYTES = 1L << 40;
 
     private long reserveBytes;
     private boolean full;
@@ -28,12 +28,12 @@ public final class SimulatedSpace implements DiskSpace {
         return this;
     }
 
-    void fill(boolean reserveToo) {
+    void fill(boolean includingReserve) {
         full = true;
-        reserveIsLost = reserveToo;
+        reserveIsLost = includingReserve;
     }
 
-    void mend() {
+    void clearFaults() {
         full = false;
         reserveIsLost = false;
     }
@@ -45,14 +45,14 @@ public final class SimulatedSpace implements DiskSpace {
     @Override
     public long usableBytes() {
         if (!full) {
-            return PLENTY_BYTES;
+            return DEFAULT_FREE_BYTES;
         }
         return reserved || reserveIsLost ? 0 : reserveBytes;
     }
 
     @Override
-    public boolean isNoSpace(IOException fault) {
-        return fault instanceof FullException;
+    public boolean isDiskFullError(IOException error) {
+        return error instanceof FullException;
     }
 
     @Override

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** In-memory sorted tables. Each transaction reaches the disk atomically. */
 final class SimulatedTables implements SortedTables {
 
-    private static final long ROW_BYTES = 16;
+    private static final long ROW_OVERHEAD_BYTES = 16;
 
     private final SimulatedDisk disk;
     private final long maxBytes;
@@ -41,24 +41,24 @@ final class SimulatedTables implements SortedTables {
 
             @Override
             public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
-                byte[] row = disk.stored(table, key, reader);
+                byte[] row = disk.readRow(table, key, reader);
                 return row == null ? null : ByteBuffer.wrap(row);
             }
 
             @Override
             public Cursor cursor(ShardTable table) {
-                return new Place(disk.readable(table));
+                return new MapCursor(disk.tableForCursor(table));
             }
         };
     }
 
-    private static final class Place implements Cursor {
+    private static final class MapCursor implements Cursor {
 
         private final NavigableMap<byte[], byte[]> rows;
 
         private Map.@Nullable Entry<byte[], byte[]> row;
 
-        Place(NavigableMap<byte[], byte[]> rows) {
+        MapCursor(NavigableMap<byte[], byte[]> rows) {
             this.rows = rows;
         }
 
@@ -127,30 +127,32 @@ final class SimulatedTables implements SortedTables {
                         rows.add(new Row(table, null, null));
                     }
                 });
-        long growth = 0;
-        long written = 0;
+        long growthBytes = 0;
+        long writtenBytes = 0;
         for (Row row : rows) {
-            growth += growthOf(row);
-            written += Flusher.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
+            growthBytes += growthOf(row);
+            writtenBytes += Flusher.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
         }
-        disk.admit(written);
-        disk.makeRoom(growth, maxBytes);
+        disk.checkTransactionSize(writtenBytes);
+        disk.allocate(growthBytes, maxBytes);
         for (Row row : rows) {
             disk.store(row.table(), row.key(), row.value());
         }
-        disk.committed();
+        disk.onCommitted();
     }
 
     private long growthOf(Row row) {
         byte[] key = row.key();
         byte[] value = row.value();
-        byte[] before = key == null ? null : disk.table(row.table()).get(key);
-        return (value == null || key == null ? 0 : key.length + value.length + ROW_BYTES)
-                - (before == null || key == null ? 0 : key.length + before.length + ROW_BYTES);
+        byte[] oldValue = key == null ? null : disk.table(row.table()).get(key);
+        return (value == null || key == null ? 0 : key.length + value.length + ROW_OVERHEAD_BYTES)
+                - (oldValue == null || key == null
+                        ? 0
+                        : key.length + oldValue.length + ROW_OVERHEAD_BYTES);
     }
 
     @Override
-    public TableUsage fill(Reader reader) {
+    public TableUsage usage(Reader reader) {
         return new TableUsage(
                 disk.table(ShardTable.RECORDS).size(), disk.usedBytes(), disk.endBytes());
     }

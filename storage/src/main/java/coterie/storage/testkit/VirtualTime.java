@@ -11,19 +11,20 @@ public final class VirtualTime {
     public static final long MILLI = 1_000_000;
 
     /** What the wall clocks say at the beginning. */
-    public static final long WALL_MILLIS = 1_795_000_000_000L;
+    public static final long START_WALL_MILLIS = 1_795_000_000_000L;
 
-    private final PriorityQueue<Due> due = new PriorityQueue<>();
+    private final PriorityQueue<ScheduledTask> queue = new PriorityQueue<>();
     private long nowNanos;
-    private long order;
-    private long wallOriginMillis = WALL_MILLIS;
+    private long sequence;
+    private long wallOriginMillis = START_WALL_MILLIS;
 
-    private record Due(long atNanos, long order, Runnable task) implements Comparable<Due> {
+    private record ScheduledTask(long atNanos, long sequence, Runnable task)
+            implements Comparable<ScheduledTask> {
 
         @Override
-        public int compareTo(Due other) {
+        public int compareTo(ScheduledTask other) {
             int byTime = Long.compare(atNanos, other.atNanos);
-            return byTime != 0 ? byTime : Long.compare(order, other.order);
+            return byTime != 0 ? byTime : Long.compare(sequence, other.sequence);
         }
     }
 
@@ -41,21 +42,21 @@ public final class VirtualTime {
     }
 
     /** How many tasks were ever scheduled. */
-    public long planned() {
-        return order;
+    public long scheduledCount() {
+        return sequence;
     }
 
     /** Schedules a task. */
-    public void later(long delayNanos, Runnable task) {
+    public void schedule(long delayNanos, Runnable task) {
         if (delayNanos < 0) {
             throw new IllegalArgumentException("a delay of " + delayNanos + " ns");
         }
-        due.add(new Due(nowNanos + delayNanos, order++, task));
+        queue.add(new ScheduledTask(nowNanos + delayNanos, sequence++, task));
     }
 
     /** Runs the next task. Returns false if there is none. */
     public boolean step() {
-        Due next = due.poll();
+        ScheduledTask next = queue.poll();
         if (next != null) {
             nowNanos = next.atNanos;
             next.task.run();
@@ -67,7 +68,7 @@ public final class VirtualTime {
      * Runs the next task if it is due by then. Otherwise moves the clock there and returns false.
      */
     public boolean step(long untilNanos) {
-        if (!due.isEmpty() && due.element().atNanos <= untilNanos) {
+        if (!queue.isEmpty() && queue.element().atNanos <= untilNanos) {
             return step();
         }
         nowNanos = Math.max(nowNanos, untilNanos);
@@ -75,13 +76,13 @@ public final class VirtualTime {
     }
 
     /** Lets so many nanoseconds pass. */
-    public void advance(long nanos) {
+    public void advanceNanos(long nanos) {
         long untilNanos = nowNanos + nanos;
         while (step(untilNanos)) {}
     }
 
     /** Lets so many milliseconds pass. */
-    public void pass(long millis) {
-        advance(millis * MILLI);
+    public void advanceMillis(long millis) {
+        advanceNanos(millis * MILLI);
     }
 }

@@ -1,6 +1,6 @@
 package coterie.storage.testkit;
 
-import coterie.storage.log.Header;
+import coterie.storage.log.EntryHeader;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -17,16 +17,16 @@ public record WrittenEntry(long number, ByteBuffer bytes) {
      * The one that was written to some place, if all of it is there; or null. What was there before
      * may complete what was cut short, since long values are often zeros.
      */
-    public static @Nullable WrittenEntry found(byte[] written, byte[] there) {
-        Header header = Header.read(ByteBuffer.wrap(written), 0);
+    public static @Nullable WrittenEntry ifComplete(byte[] written, byte[] stored) {
+        EntryHeader header = EntryHeader.read(ByteBuffer.wrap(written), 0);
         if (header == null) {
             return null;
         }
-        int end = Header.BYTES + header.length();
-        return Arrays.equals(written, 0, end, there, 0, end)
+        int end = EntryHeader.BYTES + header.length();
+        return Arrays.equals(written, 0, end, stored, 0, end)
                 ? new WrittenEntry(
                         header.number(),
-                        ByteBuffer.wrap(there).slice(Header.BYTES, header.length()))
+                        ByteBuffer.wrap(stored).slice(EntryHeader.BYTES, header.length()))
                 : null;
     }
 }

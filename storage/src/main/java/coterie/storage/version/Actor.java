@@ -11,14 +11,14 @@ package coterie.storage.version;
  *
  * @param incarnation the random 64-bit id of the shard, renewed whenever the shard may have lost a
  *     commit
- * @param birth the counter of the first dot that this replica issued on the stored record, at least
- *     1
+ * @param firstCounter the counter of the first dot that this replica issued on the stored record,
+ *     at least 1
  */
-public record Actor(long incarnation, long birth) implements Comparable<Actor> {
+public record Actor(long incarnation, long firstCounter) implements Comparable<Actor> {
 
     public Actor {
-        if (birth < 1) {
-            throw new IllegalArgumentException("birth must be at least 1, but is " + birth);
+        if (firstCounter < 1) {
+            throw new IllegalArgumentException("birth must be at least 1, but is " + firstCounter);
         }
     }
 
@@ -29,7 +29,7 @@ public record Actor(long incarnation, long birth) implements Comparable<Actor> {
     @Override
     public int compareTo(Actor other) {
         int byIncarnation = Long.compareUnsigned(incarnation, other.incarnation);
-        return byIncarnation != 0 ? byIncarnation : Long.compare(birth, other.birth);
+        return byIncarnation != 0 ? byIncarnation : Long.compare(firstCounter, other.firstCounter);
     }
 
     /** By hand, since the compiler does not inline what a record generates so deep in a request. */
@@ -37,11 +37,11 @@ public record Actor(long incarnation, long birth) implements Comparable<Actor> {
     public boolean equals(Object other) {
         return other instanceof Actor that
                 && incarnation == that.incarnation
-                && birth == that.birth;
+                && firstCounter == that.firstCounter;
     }
 
     @Override
     public int hashCode() {
-        return 31 * Long.hashCode(incarnation) + Long.hashCode(birth);
+        return 31 * Long.hashCode(incarnation) + Long.hashCode(firstCounter);
     }
 }

@@ -23,11 +23,11 @@ public final class CausalContext {
     public static final CausalContext EMPTY = new CausalContext(List.of(), List.of());
 
     private final List<Dot> vector;
-    private final List<Dot> singles;
+    private final List<Dot> singleDots;
 
-    private CausalContext(List<Dot> vector, List<Dot> singles) {
+    private CausalContext(List<Dot> vector, List<Dot> singleDots) {
         this.vector = vector;
-        this.singles = singles;
+        this.singleDots = singleDots;
     }
 
     /**
@@ -35,39 +35,41 @@ public final class CausalContext {
      *
      * @param vector for each dot, every dot of its actor up to it; any order, repeated actors
      *     allowed
-     * @param singles dots that stand for themselves alone, in any order
+     * @param singleDots dots that stand for themselves alone, in any order
      */
-    public static CausalContext of(List<Dot> vector, List<Dot> singles) {
-        if (vector.isEmpty() && singles.isEmpty()) {
+    public static CausalContext of(List<Dot> vector, List<Dot> singleDots) {
+        if (vector.isEmpty() && singleDots.isEmpty()) {
             return EMPTY;
         }
-        if (isCanonical(vector, singles)) {
-            return new CausalContext(List.copyOf(vector), List.copyOf(singles));
+        if (isCanonical(vector, singleDots)) {
+            return new CausalContext(List.copyOf(vector), List.copyOf(singleDots));
         }
         List<Dot> entries = new ArrayList<>(vector);
-        List<Dot> loose = new ArrayList<>(singles.size());
-        for (Dot dot : singles) {
-            (dot.isBirth() ? entries : loose).add(dot);
+        List<Dot> remainingDots = new ArrayList<>(singleDots.size());
+        for (Dot dot : singleDots) {
+            (dot.isFirstOfActor() ? entries : remainingDots).add(dot);
         }
-        List<Dot> tops = greatestPerActor(entries);
-        loose.removeIf(dot -> covers(tops, dot));
-        loose.sort(Comparator.naturalOrder());
+        List<Dot> maxDots = greatestPerActor(entries);
+        remainingDots.removeIf(dot -> covers(maxDots, dot));
+        remainingDots.sort(Comparator.naturalOrder());
         return new CausalContext(
-                List.copyOf(tops),
-                loose.size() < 2 ? List.copyOf(loose) : loose.stream().distinct().toList());
+                List.copyOf(maxDots),
+                remainingDots.size() < 2
+                        ? List.copyOf(remainingDots)
+                        : remainingDots.stream().distinct().toList());
     }
 
     /** Whether nothing is left to sort or to drop, as in all that was ever stored or sent. */
-    private static boolean isCanonical(List<Dot> vector, List<Dot> singles) {
+    private static boolean isCanonical(List<Dot> vector, List<Dot> singleDots) {
         for (int i = 1; i < vector.size(); i++) {
             if (vector.get(i - 1).actor().compareTo(vector.get(i).actor()) >= 0) {
                 return false;
             }
         }
-        for (int i = 0; i < singles.size(); i++) {
-            Dot dot = singles.get(i);
-            if (dot.isBirth()
-                    || (i > 0 && singles.get(i - 1).compareTo(dot) >= 0)
+        for (int i = 0; i < singleDots.size(); i++) {
+            Dot dot = singleDots.get(i);
+            if (dot.isFirstOfActor()
+                    || (i > 0 && singleDots.get(i - 1).compareTo(dot) >= 0)
                     || covers(vector, dot)) {
                 return false;
             }
@@ -78,18 +80,18 @@ public final class CausalContext {
     private static List<Dot> greatestPerActor(List<Dot> dots) {
         Dot[] sorted = dots.toArray(Dot[]::new);
         Arrays.sort(sorted);
-        List<Dot> tops = new ArrayList<>(sorted.length);
+        List<Dot> maxDots = new ArrayList<>(sorted.length);
         for (int i = 0; i < sorted.length; i++) {
             if (i + 1 == sorted.length || !sorted[i + 1].actor().equals(sorted[i].actor())) {
-                tops.add(sorted[i]);
+                maxDots.add(sorted[i]);
             }
         }
-        return tops;
+        return maxDots;
     }
 
     /** Whether the dot is in this set. */
     public boolean covers(Dot dot) {
-        return covers(vector, dot) || Collections.binarySearch(singles, dot) >= 0;
+        return covers(vector, dot) || Collections.binarySearch(singleDots, dot) >= 0;
     }
 
     /** Whether the entry of the dot's actor, if the sorted vector has one, reaches up to it. */
@@ -98,10 +100,10 @@ public final class CausalContext {
         int high = vector.size() - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            Dot top = vector.get(middle);
-            int order = top.actor().compareTo(dot.actor());
+            Dot entry = vector.get(middle);
+            int order = entry.actor().compareTo(dot.actor());
             if (order == 0) {
-                return top.counter() >= dot.counter();
+                return entry.counter() >= dot.counter();
             }
             low = order < 0 ? middle + 1 : low;
             high = order < 0 ? high : middle - 1;
@@ -111,12 +113,12 @@ public final class CausalContext {
 
     /** Whether every dot of the other set is in this one. */
     public boolean covers(CausalContext other) {
-        for (Dot top : other.vector) {
-            if (!covers(vector, top)) {
+        for (Dot entry : other.vector) {
+            if (!covers(vector, entry)) {
                 return false;
             }
         }
-        for (Dot dot : other.singles) {
+        for (Dot dot : other.singleDots) {
             if (!covers(dot)) {
                 return false;
             }
@@ -135,20 +137,20 @@ public final class CausalContext {
         if (other.covers(this)) {
             return other;
         }
-        return of(concat(vector, other.vector), concat(singles, other.singles));
+        return of(concat(vector, other.vector), concat(singleDots, other.singleDots));
     }
 
     /** This set and one dot more, which stands for itself alone. */
-    public CausalContext withSingle(Dot dot) {
-        return covers(dot) ? this : of(vector, concat(singles, List.of(dot)));
+    public CausalContext withSingleDot(Dot dot) {
+        return covers(dot) ? this : of(vector, concat(singleDots, List.of(dot)));
     }
 
     /**
      * This set and every dot of the given dot's actor up to it: only for whom has merged all of
      * those.
      */
-    public CausalContext withVector(Dot dot) {
-        return covers(vector, dot) ? this : of(concat(vector, List.of(dot)), singles);
+    public CausalContext withAllUpTo(Dot dot) {
+        return covers(vector, dot) ? this : of(concat(vector, List.of(dot)), singleDots);
     }
 
     /** This set, but for the entries and single dots that the other one covers. */
@@ -157,13 +159,13 @@ public final class CausalContext {
             return this;
         }
         // A single dot of the other's covers nothing below it.
-        List<Dot> entries = vector.stream().filter(top -> !covers(other.vector, top)).toList();
-        return of(entries, singles.stream().filter(dot -> !other.covers(dot)).toList());
+        List<Dot> entries = vector.stream().filter(entry -> !covers(other.vector, entry)).toList();
+        return of(entries, singleDots.stream().filter(dot -> !other.covers(dot)).toList());
     }
 
     /** The entries and the single dots that both have, each just so. */
-    public CausalContext common(CausalContext other) {
-        return of(inBoth(vector, other.vector), inBoth(singles, other.singles));
+    public CausalContext commonEntries(CausalContext other) {
+        return of(inBoth(vector, other.vector), inBoth(singleDots, other.singleDots));
     }
 
     private static List<Dot> inBoth(List<Dot> sorted, List<Dot> others) {
@@ -171,10 +173,10 @@ public final class CausalContext {
     }
 
     private static List<Dot> concat(List<Dot> first, List<Dot> second) {
-        List<Dot> both = new ArrayList<>(first.size() + second.size());
-        both.addAll(first);
-        both.addAll(second);
-        return both;
+        List<Dot> combined = new ArrayList<>(first.size() + second.size());
+        combined.addAll(first);
+        combined.addAll(second);
+        return combined;
     }
 
     /** The version vector: per actor its greatest covered dot, sorted by actor. */
@@ -183,17 +185,17 @@ public final class CausalContext {
     }
 
     /** The dots above the vector, sorted. */
-    public List<Dot> singles() {
-        return singles;
+    public List<Dot> singleDots() {
+        return singleDots;
     }
 
     /** How many entries and single dots it takes to say. */
     public int size() {
-        return vector.size() + singles.size();
+        return vector.size() + singleDots.size();
     }
 
     public boolean isEmpty() {
-        return vector.isEmpty() && singles.isEmpty();
+        return vector.isEmpty() && singleDots.isEmpty();
     }
 
     /**
@@ -202,13 +204,13 @@ public final class CausalContext {
      */
     public long greatestCounterOf(long incarnation) {
         long greatest = 0;
-        for (Dot top : vector) {
+        for (Dot entry : vector) {
             greatest =
-                    top.actor().incarnation() == incarnation
-                            ? Math.max(greatest, top.counter())
+                    entry.actor().incarnation() == incarnation
+                            ? Math.max(greatest, entry.counter())
                             : greatest;
         }
-        for (Dot dot : singles) {
+        for (Dot dot : singleDots) {
             greatest =
                     dot.actor().incarnation() == incarnation
                             ? Math.max(greatest, dot.counter())
@@ -221,16 +223,16 @@ public final class CausalContext {
     public boolean equals(Object other) {
         return other instanceof CausalContext that
                 && vector.equals(that.vector)
-                && singles.equals(that.singles);
+                && singleDots.equals(that.singleDots);
     }
 
     @Override
     public int hashCode() {
-        return 31 * vector.hashCode() + singles.hashCode();
+        return 31 * vector.hashCode() + singleDots.hashCode();
     }
 
     @Override
     public String toString() {
-        return "≤" + vector + "+" + singles;
+        return "≤" + vector + "+" + singleDots;
     }
 }

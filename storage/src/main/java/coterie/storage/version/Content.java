@@ -17,7 +17,7 @@ public record Content(String contentType, byte[] bytes, long expiresAtMillis) im
      * The type of a map's entries, which no client can send. Their bytes begin with a varint
      * revision and a kind, 0 for a counter's total.
      */
-    public static final String ENTRY_TYPE = "\0entry";
+    public static final String MAP_ENTRY_TYPE = "\0entry";
 
     /** A value that does not expire. */
     public Content(String contentType, byte[] bytes) {
@@ -35,26 +35,26 @@ public record Content(String contentType, byte[] bytes, long expiresAtMillis) im
     }
 
     @Override
-    public boolean isEntry() {
-        return contentType.equals(ENTRY_TYPE);
+    public boolean isMapEntry() {
+        return contentType.equals(MAP_ENTRY_TYPE);
     }
 
     @Override
-    public boolean isTotal() {
-        if (!isEntry()) {
+    public boolean isCounterTotal() {
+        if (!isMapEntry()) {
             return false;
         }
-        int last = 0;
-        while (bytes[last] < 0) {
-            last++;
+        int revisionEnd = 0;
+        while (bytes[revisionEnd] < 0) {
+            revisionEnd++;
         }
-        return bytes[last + 1] == 0;
+        return bytes[revisionEnd + 1] == 0;
     }
 
     @Override
     public long revision() {
         long revision = 0;
-        for (int i = 0; isEntry(); i++) {
+        for (int i = 0; isMapEntry(); i++) {
             revision |= (bytes[i] & 0x7FL) << (7 * i);
             if (bytes[i] >= 0) {
                 break;

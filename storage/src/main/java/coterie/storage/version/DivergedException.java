@@ -9,7 +9,7 @@ public final class DivergedException extends IllegalStateException {
 
     private static final long serialVersionUID = 1L;
 
-    DivergedException(Siblings one, Siblings other) {
-        super("equal contexts or dots with different siblings: " + one + " and " + other);
+    DivergedException(Siblings first, Siblings second) {
+        super("equal contexts or dots with different siblings: " + first + " and " + second);
     }
 }

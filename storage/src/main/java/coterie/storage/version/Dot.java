@@ -14,15 +14,18 @@ import java.util.HexFormat;
 public record Dot(Actor actor, long counter) implements Comparable<Dot> {
 
     public Dot {
-        if (counter < actor.birth()) {
+        if (counter < actor.firstCounter()) {
             throw new IllegalArgumentException(
-                    "counter " + counter + " lies before its actor's birth " + actor.birth());
+                    "counter "
+                            + counter
+                            + " lies before its actor's birth "
+                            + actor.firstCounter());
         }
     }
 
     /** Whether this is the first dot of its actor, below which there is nothing to have missed. */
-    public boolean isBirth() {
-        return counter == actor.birth();
+    public boolean isFirstOfActor() {
+        return counter == actor.firstCounter();
     }
 
     /** Orders by actor, then by counter. */
@@ -37,7 +40,7 @@ public record Dot(Actor actor, long counter) implements Comparable<Dot> {
     public String toString() {
         return HexFormat.of().toHexDigits(actor.incarnation())
                 + '.'
-                + actor.birth()
+                + actor.firstCounter()
                 + ':'
                 + counter;
     }

@@ -16,7 +16,7 @@ public record Sibling(Dot dot, long writtenAtMillis, Value value) {
     }
 
     /** The tombstone that replaces this sibling's value after its expiry. */
-    Sibling freed() {
+    Sibling toExpiredTombstone() {
         return new Sibling(dot, writtenAtMillis, new Tombstone(value.expiresAtMillis()));
     }
 }

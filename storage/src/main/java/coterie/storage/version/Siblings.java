@@ -26,7 +26,7 @@ public final class Siblings {
     private static final long SIBLING_HEAP_BYTES = 160;
 
     private static final Comparator<Sibling> BY_EXPIRY =
-            Comparator.comparingLong((Sibling one) -> one.value().expiresAtMillis())
+            Comparator.comparingLong((Sibling sibling) -> sibling.value().expiresAtMillis())
                     .thenComparing(Sibling::dot);
 
     private final CausalContext context;
@@ -82,27 +82,27 @@ public final class Siblings {
      * <p>The siblings that the client's context covers go, the new one comes, and this replica's
      * context takes in both.
      *
-     * @param seen the client's context
-     * @param written the new sibling; its dot is fresh, and this replica has merged every earlier
-     *     dot of its actor
+     * @param clientContext the client's context
+     * @param newSibling the new sibling; its dot is fresh, and this replica has merged every
+     *     earlier dot of its actor
      * @throws IllegalStateException if the dot is not fresh: it would be lost to everyone who has
      *     seen it already
      */
-    public Siblings write(CausalContext seen, Sibling written) {
-        Dot dot = written.dot();
-        if (context.covers(dot) || seen.covers(dot)) {
+    public Siblings write(CausalContext clientContext, Sibling newSibling) {
+        Dot dot = newSibling.dot();
+        if (context.covers(dot) || clientContext.covers(dot)) {
             throw new IllegalStateException("the dot " + dot + " is issued a second time");
         }
-        List<Sibling> next = new ArrayList<>(values.size() + 1);
-        int place = 0;
+        List<Sibling> newValues = new ArrayList<>(values.size() + 1);
+        int insertIndex = 0;
         for (Sibling sibling : values) {
-            if (!seen.covers(sibling.dot())) {
-                next.add(sibling);
-                place += sibling.dot().compareTo(dot) < 0 ? 1 : 0;
+            if (!clientContext.covers(sibling.dot())) {
+                newValues.add(sibling);
+                insertIndex += sibling.dot().compareTo(dot) < 0 ? 1 : 0;
             }
         }
-        next.add(place, written);
-        return new Siblings(context.join(seen).withVector(dot), List.copyOf(next));
+        newValues.add(insertIndex, newSibling);
+        return new Siblings(context.join(clientContext).withAllUpTo(dot), List.copyOf(newValues));
     }
 
     /**
@@ -118,64 +118,68 @@ public final class Siblings {
             if (values.equals(other.values)) {
                 return this;
             }
-            if (!permanent().equals(other.permanent())) {
+            if (!stableValues().equals(other.stableValues())) {
                 throw new DivergedException(this, other);
             }
         }
         List<Sibling> merged = new ArrayList<>(values.size() + other.values.size());
-        int mine = 0;
-        int theirs = 0;
-        while (mine < values.size() || theirs < other.values.size()) {
-            int order = compareNext(mine, other.values, theirs);
+        int index = 0;
+        int otherIndex = 0;
+        while (index < values.size() || otherIndex < other.values.size()) {
+            int order = compareNext(index, other.values, otherIndex);
             if (order == 0) {
-                merged.add(mergeSameDot(values.get(mine), other.values.get(theirs), other));
+                merged.add(mergeSameDot(values.get(index), other.values.get(otherIndex), other));
             } else if (order < 0) {
-                addUnlessCovered(merged, values.get(mine), other.context);
+                addUnlessCovered(merged, values.get(index), other.context);
             } else {
-                addUnlessCovered(merged, other.values.get(theirs), context);
+                addUnlessCovered(merged, other.values.get(otherIndex), context);
             }
-            mine += order <= 0 ? 1 : 0;
-            theirs += order >= 0 ? 1 : 0;
+            index += order <= 0 ? 1 : 0;
+            otherIndex += order >= 0 ? 1 : 0;
         }
         return new Siblings(context.join(other.context), List.copyOf(merged));
     }
 
     /** Replicas free expired siblings and fold totals without changing the context. */
-    private List<Sibling> permanent() {
+    private List<Sibling> stableValues() {
         return values.stream()
-                .filter(one ->
-                        !one.value().isExpiredAt(Value.MAX_EXPIRY_MILLIS) && !one.value().isTotal())
+                .filter(sibling ->
+                        !sibling.value().isExpiredAt(Value.MAX_EXPIRY_MILLIS)
+                                && !sibling.value().isCounterTotal())
                 .toList();
     }
 
     /** The tombstone of an expired value wins over that value, and a fold over its parts. */
-    private Sibling mergeSameDot(Sibling mine, Sibling theirs, Siblings other) {
-        if (Objects.equals(mine, theirs)) { // usually the same object
-            return mine;
+    private Sibling mergeSameDot(Sibling sibling, Sibling otherSibling, Siblings other) {
+        if (Objects.equals(sibling, otherSibling)) { // usually the same object
+            return sibling;
         }
-        if (mine.value().revision() != theirs.value().revision()) {
-            return mine.value().revision() > theirs.value().revision() ? mine : theirs;
+        if (sibling.value().revision() != otherSibling.value().revision()) {
+            return sibling.value().revision() > otherSibling.value().revision()
+                    ? sibling
+                    : otherSibling;
         }
-        if (mine.value().hasExpiry()
-                && (mine.equals(theirs.freed()) || theirs.equals(mine.freed()))) {
-            return mine.freed();
+        if (sibling.value().hasExpiry()
+                && (sibling.equals(otherSibling.toExpiredTombstone())
+                        || otherSibling.equals(sibling.toExpiredTombstone()))) {
+            return sibling.toExpiredTombstone();
         }
         throw new DivergedException(this, other);
     }
 
     /** Which of two sorted lists has the smaller dot next; one that has ended has none. */
-    private int compareNext(int mine, List<Sibling> others, int theirs) {
-        if (mine == values.size()) {
+    private int compareNext(int index, List<Sibling> others, int otherIndex) {
+        if (index == values.size()) {
             return 1;
         }
-        return theirs == others.size()
+        return otherIndex == others.size()
                 ? -1
-                : values.get(mine).dot().compareTo(others.get(theirs).dot());
+                : values.get(index).dot().compareTo(others.get(otherIndex).dot());
     }
 
     private static void addUnlessCovered(
-            List<Sibling> merged, Sibling sibling, CausalContext absentUnder) {
-        if (!absentUnder.covers(sibling.dot())) {
+            List<Sibling> merged, Sibling sibling, CausalContext otherContext) {
+        if (!otherContext.covers(sibling.dot())) {
             merged.add(sibling);
         }
     }
@@ -190,10 +194,10 @@ public final class Siblings {
     public @Nullable Sibling lastWritten() {
         Sibling last = null;
         for (int i = 0; i < values.size(); i++) {
-            Sibling next = values.get(i);
+            Sibling sibling = values.get(i);
             // Sorted by dot, so that of equal times the later place has the greater dot.
-            if (last == null || next.writtenAtMillis() >= last.writtenAtMillis()) {
-                last = next;
+            if (last == null || sibling.writtenAtMillis() >= last.writtenAtMillis()) {
+                last = sibling;
             }
         }
         return last;
@@ -206,15 +210,15 @@ public final class Siblings {
      * <p>Only to be shown. Stored or merged it would claim that the others were superseded, which
      * nobody has decided.
      */
-    public Siblings lastWrittenAlone() {
-        Sibling last = values.size() < 2 || hasEntries() ? null : lastWritten();
+    public Siblings onlyLastWritten() {
+        Sibling last = values.size() < 2 || hasMapEntries() ? null : lastWritten();
         return last == null ? this : new Siblings(context, List.of(last));
     }
 
     /** Whether the key is a map, or has become one concurrently with a plain write. */
-    public boolean hasEntries() {
+    public boolean hasMapEntries() {
         for (int i = 0; i < values.size(); i++) {
-            if (values.get(i).value().isEntry()) {
+            if (values.get(i).value().isMapEntry()) {
                 return true;
             }
         }
@@ -228,7 +232,7 @@ public final class Siblings {
                 return new Siblings(
                         context,
                         values.stream()
-                                .filter(one -> !one.value().isExpiredAt(nowMillis))
+                                .filter(sibling -> !sibling.value().isExpiredAt(nowMillis))
                                 .toList());
             }
         }
@@ -236,23 +240,26 @@ public final class Siblings {
     }
 
     /** The same, with tombstones in place of the values that have expired by this time. */
-    public Siblings freeExpired(long nowMillis) {
+    public Siblings withExpiredAsTombstones(long nowMillis) {
         return new Siblings(
                 context,
                 values.stream()
-                        .map(one -> one.value().isExpiredAt(nowMillis) ? one.freed() : one)
+                        .map(sibling ->
+                                sibling.value().isExpiredAt(nowMillis)
+                                        ? sibling.toExpiredTombstone()
+                                        : sibling)
                         .toList());
     }
 
     /** The earliest expiry time of a value that has not been freed, or {@link Value#NEVER}. */
     public long nextExpiryMillis() {
-        long next = Value.NEVER;
+        long earliestMillis = Value.NEVER;
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i).value() instanceof Content content) {
-                next = Math.min(next, content.expiresAtMillis());
+                earliestMillis = Math.min(earliestMillis, content.expiresAtMillis());
             }
         }
-        return next;
+        return earliestMillis;
     }
 
     /**
@@ -260,24 +267,28 @@ public final class Siblings {
      * it would reappear when it expires.
      */
     public Siblings visibleAt(long nowMillis, boolean lastWriteWins) {
-        return (lastWriteWins ? lastWrittenAlone() : this)
+        return (lastWriteWins ? onlyLastWritten() : this)
                 .withoutExpired(nowMillis)
-                .withoutOutlived();
+                .withoutExpiringDuplicates();
     }
 
     /** Concurrent touches leave equal values, of which a reader sees the last to expire. */
-    private Siblings withoutOutlived() {
+    private Siblings withoutExpiringDuplicates() {
         return values.size() < 2 || nextExpiryMillis() == Value.NEVER
                 ? this
-                : new Siblings(context, values.stream().filter(one -> !isOutlived(one)).toList());
+                : new Siblings(
+                        context,
+                        values.stream()
+                                .filter(sibling -> !hasLongerLivedDuplicate(sibling))
+                                .toList());
     }
 
-    private boolean isOutlived(Sibling one) {
-        return one.value() instanceof Content content
+    private boolean hasLongerLivedDuplicate(Sibling sibling) {
+        return sibling.value() instanceof Content content
                 && content.hasExpiry()
                 && values.stream()
                         .anyMatch(other ->
-                                BY_EXPIRY.compare(other, one) > 0
+                                BY_EXPIRY.compare(other, sibling) > 0
                                         && content.expiringAt(other.value().expiresAtMillis())
                                                 .equals(other.value()));
     }
@@ -286,12 +297,16 @@ public final class Siblings {
      * The part of the context whose actors have issued none of the values: it only keeps what was
      * superseded from coming back.
      */
-    public CausalContext idle() {
-        Set<Actor> present = new TreeSet<>();
-        values.forEach(sibling -> present.add(sibling.dot().actor()));
+    public CausalContext prunableEntries() {
+        Set<Actor> activeActors = new TreeSet<>();
+        values.forEach(sibling -> activeActors.add(sibling.dot().actor()));
         return CausalContext.of(
-                context.vector().stream().filter(dot -> !present.contains(dot.actor())).toList(),
-                context.singles().stream().filter(dot -> !present.contains(dot.actor())).toList());
+                context.vector().stream()
+                        .filter(dot -> !activeActors.contains(dot.actor()))
+                        .toList(),
+                context.singleDots().stream()
+                        .filter(dot -> !activeActors.contains(dot.actor()))
+                        .toList());
     }
 
     /**
@@ -300,9 +315,9 @@ public final class Siblings {
      *
      * @param entries those of them go that are idle, and just as they are here
      */
-    public Siblings forget(CausalContext entries) {
-        CausalContext gone = idle().common(entries);
-        return gone.isEmpty() ? this : new Siblings(context.without(gone), values);
+    public Siblings withPrunedContext(CausalContext entries) {
+        CausalContext pruned = prunableEntries().commonEntries(entries);
+        return pruned.isEmpty() ? this : new Siblings(context.without(pruned), values);
     }
 
     /** Every dot this replica has ever held of the key, but for what all have forgotten. */

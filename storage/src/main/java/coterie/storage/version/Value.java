@@ -28,12 +28,12 @@ public sealed interface Value permits Content, Tombstone {
     boolean isExpiredAt(long nowMillis);
 
     /** Whether it is an entry of a map. */
-    default boolean isEntry() {
+    default boolean isMapEntry() {
         return false;
     }
 
     /** Whether it is a share of a counter. Folding changes and removes those without a new dot. */
-    default boolean isTotal() {
+    default boolean isCounterTotal() {
         return false;
     }
 

@@ -28,7 +28,7 @@ class HintCodecTest {
     private static final Gen<Hint> HINTS =
             random ->
                     new Hint(
-                            SampleRecords.RECORDS.from(random.split()),
+                            SampleRecords.RECORDS.generate(random.split()),
                             random.nextBoolean(),
                             random.nextLong(),
                             random.nextLong(1, Long.MAX_VALUE));
@@ -44,18 +44,18 @@ class HintCodecTest {
     }
 
     @Test
-    void format1StaysAsItWasWritten() throws Exception {
+    void format1MatchesTheGoldenFile() throws Exception {
         assertThat(encode(HINT)).isEqualTo(RecordCodecTest.golden("hint-1.hex"));
         assertThat(decode(RecordCodecTest.golden("hint-1.hex"))).isEqualTo(HINT);
     }
 
     @Test
-    void aNewerHeaderIsReadByAnOlderReader() throws Exception {
+    void unknownHeaderFieldsAreSkipped() throws Exception {
         assertThat(decode(RecordCodecTest.golden("hint-1-newer-header.hex"))).isEqualTo(HINT);
     }
 
     @Test
-    void whatIsWrittenIsReadBackFromHeapAndFromMappedMemory() {
+    void hintsRoundTripThroughHeapAndDirectBuffers() {
         Property.forAll(
                 1_000,
                 HINTS,
@@ -70,7 +70,7 @@ class HintCodecTest {
     }
 
     @Test
-    void everyFlippedBitAndEveryTruncationIsFoundOut() {
+    void everyBitFlipAndTruncationIsDetected() {
         Property.forAll(
                 50,
                 HINTS,
@@ -91,14 +91,14 @@ class HintCodecTest {
     }
 
     @Test
-    void theKeysOfHintsAndTheirOrderStayAsTheyAre() throws MalformedException {
+    void hintKeysAndOrderIndexRowsMatchGoldenBytes() throws MalformedException {
         String hash = HexFormat.of().toHexDigits(KEY.hash());
         Output out = new Output();
         KeyCodec.encodeHintKey(out, TARGET, KEY);
         assertThat(hex(out)).isEqualTo("6e2d3200" + hash + "62006b00ff");
         KeyCodec.encodeHintOrderKey(out, TARGET, 0x0102_0304L);
         assertThat(hex(out)).isEqualTo("6e2d3200" + "0000000001020304");
-        HintCodec.Row row = new HintCodec.Row(-2, 0x0506, KEY);
+        HintCodec.OrderIndexRow row = new HintCodec.OrderIndexRow(-2, 0x0506, KEY);
         HintCodec.encode(out, row);
         byte[] bytes = out.toBytes();
         assertThat(hex(out))
@@ -107,7 +107,7 @@ class HintCodecTest {
     }
 
     @Test
-    void theLongestKeyOfAHintFits() {
+    void longestHintKeyFitsTheLmdbKeyLimit() {
         Key longest = Key.of("b".repeat(Key.MAX_BUCKET_LENGTH), new byte[Key.MAX_KEY_BYTES]);
         Output out = new Output();
         KeyCodec.encodeHintKey(out, new NodeId("n".repeat(NodeId.MAX_LENGTH)), longest);
@@ -115,20 +115,20 @@ class HintCodecTest {
     }
 
     @Test
-    void whatIsOwedStaysAsItIsWritten() throws MalformedException {
+    void pendingRepairKeysMatchGoldenBytes() throws MalformedException {
         for (PendingRepair.Reason reason : PendingRepair.Reason.values()) {
-            PendingRepair owed = new PendingRepair(PartitionId.of(0x123), TARGET, reason);
+            PendingRepair pendingRepair = new PendingRepair(PartitionId.of(0x123), TARGET, reason);
             Output out = new Output();
-            PendingRepairCodec.encode(out, owed);
+            PendingRepairCodec.encode(out, pendingRepair);
             byte[] bytes = out.toBytes();
-            assertThat(PendingRepairCodec.decode(ByteBuffer.wrap(bytes))).isEqualTo(owed);
-            String number = reason == PendingRepair.Reason.MISSED_HINT ? "00" : "01";
-            assertThat(hex(out)).isEqualTo("0123" + number + "6e2d3200");
+            assertThat(PendingRepairCodec.decode(ByteBuffer.wrap(bytes))).isEqualTo(pendingRepair);
+            String reasonCode = reason == PendingRepair.Reason.MISSED_HINT ? "00" : "01";
+            assertThat(hex(out)).isEqualTo("0123" + reasonCode + "6e2d3200");
         }
     }
 
     @Test
-    void bytesThatNothingOwedHasAreRejected() {
+    void malformedPendingRepairKeysAreRejected() {
         for (String hex :
                 new String[] {
                     "",
@@ -148,9 +148,9 @@ class HintCodecTest {
     }
 
     @Test
-    void aRowInTheOrderOfHintsWithAForeignHashIsRejected() {
+    void orderIndexRowWithAWrongKeyHashIsRejected() {
         Output out = new Output();
-        HintCodec.encode(out, new HintCodec.Row(1, 2, KEY));
+        HintCodec.encode(out, new HintCodec.OrderIndexRow(1, 2, KEY));
         byte[] bytes = out.toBytes();
         bytes[2 * Long.BYTES] ^= 1;
         assertThatThrownBy(() -> HintCodec.decodeRow(ByteBuffer.wrap(bytes)))

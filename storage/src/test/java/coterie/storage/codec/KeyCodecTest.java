@@ -27,9 +27,10 @@ class KeyCodecTest {
 
     private static final Gen<Key> KEYS =
             random -> {
-                String own = random.nextInt(4) == 0 ? "~" : "";
-                String bucket = own + Gen.texts("ab.-_Z9", 1, 3).from(random.split());
-                byte[] bytes = Gen.bytes(1, 4).from(random.split());
+                String internalPrefix = random.nextInt(4) == 0 ? "~" : "";
+                String bucket =
+                        internalPrefix + Gen.texts("ab.-_Z9", 1, 3).generate(random.split());
+                byte[] bytes = Gen.bytes(1, 4).generate(random.split());
                 for (int i = 0; i < bytes.length; i++) {
                     bytes[i] = random.nextInt(3) == 0 ? 0 : bytes[i];
                 }
@@ -49,7 +50,7 @@ class KeyCodecTest {
     }
 
     @Test
-    void keysAreReadBackAsTheyWereWritten() {
+    void keysRoundTrip() {
         Property.forAll(
                 2_000,
                 KEYS,
@@ -62,24 +63,25 @@ class KeyCodecTest {
     }
 
     @Test
-    void bytesSortAsPartitionHashBucketAndKeyDo() {
+    void encodedKeysSortByPartitionHashBucketAndKey() {
         Comparator<Key> byPartition = Comparator.comparing(PARTITIONER::of);
-        Comparator<Key> byHash = (one, other) -> Long.compareUnsigned(one.hash(), other.hash());
+        Comparator<Key> byHash =
+                (first, second) -> Long.compareUnsigned(first.hash(), second.hash());
         Property.forAll(
                 300,
                 Gen.lists(KEYS, 50, 50),
                 keys -> {
                     List<Key> byRecord = new ArrayList<>(keys);
-                    byRecord.sort((one, other) ->
-                            Arrays.compareUnsigned(recordKey(one), recordKey(other)));
+                    byRecord.sort((first, second) ->
+                            Arrays.compareUnsigned(recordKey(first), recordKey(second)));
                     assertThat(byRecord)
                             .isSortedAccordingTo(
                                     byPartition
                                             .thenComparing(byHash)
                                             .thenComparing(Comparator.naturalOrder()));
                     List<Key> byListing = new ArrayList<>(keys);
-                    byListing.sort((one, other) ->
-                            Arrays.compareUnsigned(listingKey(one), listingKey(other)));
+                    byListing.sort((first, second) ->
+                            Arrays.compareUnsigned(listingKey(first), listingKey(second)));
                     assertThat(byListing)
                             .isSortedAccordingTo(
                                     byPartition.thenComparing(Comparator.naturalOrder()));
@@ -87,14 +89,14 @@ class KeyCodecTest {
     }
 
     @Test
-    void theLongestKeyFits() {
+    void longestKeyFitsTheLmdbKeyLimit() {
         Key longest = Key.of("b".repeat(Key.MAX_BUCKET_LENGTH), new byte[Key.MAX_KEY_BYTES]);
         assertThat(recordKey(longest)).hasSize(KeyCodec.MAX_BYTES);
         assertThat(KeyCodec.MAX_BYTES).isLessThanOrEqualTo(LMDB_MAX_KEY_BYTES);
     }
 
     @Test
-    void theLayoutStaysAsItIs() {
+    void encodedKeysMatchGoldenBytes() {
         Key key = Key.of("b", new byte[] {0x6B, 0, (byte) 0xFF});
         Output record = new Output();
         KeyCodec.encodeRecordKey(record, PartitionId.of(0x123), key);
@@ -106,7 +108,7 @@ class KeyCodecTest {
     }
 
     @Test
-    void bytesThatAreNoKeyAreRejected() {
+    void malformedKeysAreRejected() {
         byte[] bytes = recordKey(Key.of("b", new byte[] {1, 2, 3}));
         for (int length = 0; length < bytes.length; length++) {
             byte[] truncated = Arrays.copyOf(bytes, length);
@@ -120,9 +122,9 @@ class KeyCodecTest {
         Property.forAll(
                 5_000,
                 Gen.bytes(0, 20),
-                random -> {
+                randomBytes -> {
                     try {
-                        assertThat(KeyCodec.decodeListingKey(ByteBuffer.wrap(random)).bucket())
+                        assertThat(KeyCodec.decodeListingKey(ByteBuffer.wrap(randomBytes)).bucket())
                                 .isNotEmpty();
                     } catch (MalformedException expected) {
                         assertThat(expected).hasMessageMatching("(?s).+");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class RecordCodecTest {
 
-    private static final int ATTACKS = 20_000;
+    private static final int MUTATIONS = 20_000;
 
     private static byte[] encode(StoredRecord record) {
         Output out = new Output(1);
@@ -47,7 +47,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void format1StaysAsItWasWritten() throws IOException, MalformedException {
+    void format1MatchesTheGoldenFiles() throws IOException, MalformedException {
         assertThat(encode(SampleRecords.TWO_SIBLINGS))
                 .isEqualTo(golden("record-1-two-siblings.hex"));
         assertThat(decode(golden("record-1-two-siblings.hex")))
@@ -57,12 +57,12 @@ class RecordCodecTest {
     }
 
     @Test
-    void aNewerHeaderIsReadByAnOlderReader() throws IOException, MalformedException {
+    void unknownHeaderFieldsAreSkipped() throws IOException, MalformedException {
         assertThat(decode(golden("record-1-newer-header.hex"))).isEqualTo(SampleRecords.SMALLEST);
     }
 
     @Test
-    void whatIsWrittenIsReadBackFromHeapAndFromMappedMemory() {
+    void recordsRoundTripThroughHeapAndDirectBuffers() {
         Property.forAll(
                 2_000,
                 SampleRecords.RECORDS,
@@ -85,15 +85,16 @@ class RecordCodecTest {
                 record -> {
                     Siblings siblings = record.siblings();
                     CausalContext context = siblings.context();
-                    CausalContext again =
+                    CausalContext reorderedContext =
                             CausalContext.of(
-                                    context.vector().reversed(), context.singles().reversed());
-                    Siblings same = Siblings.of(again, siblings.values().reversed());
+                                    context.vector().reversed(), context.singleDots().reversed());
+                    Siblings reorderedSiblings =
+                            Siblings.of(reorderedContext, siblings.values().reversed());
                     assertThat(
                                     encode(
                                             new StoredRecord(
-                                                    same,
-                                                    record.copies(),
+                                                    reorderedSiblings,
+                                                    record.replicaCount(),
                                                     record.actor(),
                                                     record.verified())))
                             .isEqualTo(encode(record));
@@ -101,7 +102,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void everyFlippedBitAndEveryTruncationIsFoundOut() {
+    void everyBitFlipAndTruncationIsDetected() {
         Property.forAll(
                 100,
                 SampleRecords.RECORDS,
@@ -126,28 +127,28 @@ class RecordCodecTest {
      * are harmless.
      */
     @Test
-    void alteredBytesWithARightChecksumAreRejectedOrReadInTheirOneForm() {
-        Gen<List<Long>> attacks = Gen.lists(Gen.longs(), 2, 2);
+    void mutatedBytesWithAValidChecksumAreRejectedOrRoundTrip() {
+        Gen<List<Long>> seedPairs = Gen.lists(Gen.longs(), 2, 2);
         Property.forAll(
-                ATTACKS,
-                attacks,
+                MUTATIONS,
+                seedPairs,
                 seeds -> {
                     byte[] bytes =
                             encode(
-                                    SampleRecords.RECORDS.from(
+                                    SampleRecords.RECORDS.generate(
                                             new SplittableRandom(seeds.getFirst())));
                     SplittableRandom random = new SplittableRandom(seeds.getLast());
-                    for (int left = random.nextInt(1, 4); left > 0; left--) {
+                    for (int remaining = random.nextInt(1, 4); remaining > 0; remaining--) {
                         bytes[random.nextInt(5, bytes.length)] =
                                 (byte) (random.nextBoolean() ? random.nextInt() : 0xFF);
                     }
-                    byte[] attack =
+                    byte[] mutated =
                             random.nextInt(4) == 0
                                     ? Arrays.copyOf(bytes, random.nextInt(5, bytes.length + 1))
                                     : bytes;
-                    seal(attack);
+                    fixChecksum(mutated);
                     try {
-                        StoredRecord record = decode(attack);
+                        StoredRecord record = decode(mutated);
                         assertThat(decode(encode(record))).isEqualTo(record);
                     } catch (MalformedException expected) {
                         assertThat(expected).hasMessageMatching(".+");
@@ -155,14 +156,14 @@ class RecordCodecTest {
                 });
     }
 
-    private static void seal(byte[] record) {
+    private static void fixChecksum(byte[] record) {
         CRC32C checksum = new CRC32C();
         checksum.update(record, 5, record.length - 5);
         ByteBuffer.wrap(record).putInt(1, (int) checksum.getValue());
     }
 
     @Test
-    void aNewerFormatIsNamed() {
+    void unknownFormatIsRejectedWithItsNumber() {
         byte[] bytes = encode(SampleRecords.SMALLEST);
         bytes[0] = 2;
         assertThatThrownBy(() -> decode(bytes))

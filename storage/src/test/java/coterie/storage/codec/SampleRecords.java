@@ -51,7 +51,7 @@ final class SampleRecords {
 
     private static StoredRecord record(SplittableGenerator random) {
         List<Actor> actors = new ArrayList<>();
-        for (int left = random.nextInt(1, 6); left > 0; left--) {
+        for (int remaining = random.nextInt(1, 6); remaining > 0; remaining--) {
             actors.add(
                     new Actor(
                             random.nextLong(), 1 + (random.nextLong() >>> random.nextInt(2, 63))));
@@ -60,25 +60,26 @@ final class SampleRecords {
         List<Dot> singles = dots(random, actors);
         CausalContext context = CausalContext.of(vector, singles);
         List<Sibling> siblings = new ArrayList<>();
-        List<Dot> held = new ArrayList<>(context.vector());
-        held.addAll(context.singles());
-        for (Dot dot : held) {
+        List<Dot> contextDots = new ArrayList<>(context.vector());
+        contextDots.addAll(context.singleDots());
+        for (Dot dot : contextDots) {
             if (random.nextBoolean()) {
                 siblings.add(new Sibling(dot, random.nextLong(), value(random)));
             }
         }
         @Nullable Actor actor = random.nextBoolean() ? actors.getFirst() : null;
-        int copies = random.nextInt(1, StoredRecord.MAX_COPIES + 1);
+        int replicaCount = random.nextInt(1, StoredRecord.MAX_REPLICA_COUNT + 1);
         return new StoredRecord(
-                Siblings.of(context, siblings), copies, actor, random.nextBoolean());
+                Siblings.of(context, siblings), replicaCount, actor, random.nextBoolean());
     }
 
     private static List<Dot> dots(SplittableGenerator random, List<Actor> actors) {
         List<Dot> dots = new ArrayList<>();
-        for (int left = random.nextInt(5); left > 0; left--) {
+        for (int remaining = random.nextInt(5); remaining > 0; remaining--) {
             Actor actor = actors.get(random.nextInt(actors.size()));
-            long above = random.nextLong(Math.min(1_000, Long.MAX_VALUE - actor.birth()) + 1);
-            dots.add(new Dot(actor, actor.birth() + above));
+            long counterOffset =
+                    random.nextLong(Math.min(1_000, Long.MAX_VALUE - actor.firstCounter()) + 1);
+            dots.add(new Dot(actor, actor.firstCounter() + counterOffset));
         }
         return dots;
     }
@@ -88,6 +89,6 @@ final class SampleRecords {
             return Tombstone.TOMBSTONE;
         }
         String type = random.nextBoolean() ? "application/json" : "";
-        return new Content(type, Gen.bytes(0, 200).from(random));
+        return new Content(type, Gen.bytes(0, 200).generate(random));
     }
 }

@@ -7,9 +7,9 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.codec.TreeCodec.Dated;
-import coterie.storage.merkle.TreeImage;
-import coterie.storage.merkle.TreeImage.LeafDigest;
+import coterie.storage.codec.TreeCodec.TreesAtCommit;
+import coterie.storage.merkle.TreeSnapshot;
+import coterie.storage.merkle.TreeSnapshot.LeafDigest;
 import coterie.storage.merkle.VersionDigest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 
 class TreeCodecTest {
 
-    private static final Gen<Dated> TREES = TreeCodecTest::trees;
+    private static final Gen<TreesAtCommit> TREES = TreeCodecTest::trees;
 
-    private static Dated trees(SplittableGenerator random) {
+    private static TreesAtCommit trees(SplittableGenerator random) {
         int leaves = random.nextBoolean() ? 16 : 256;
         BitSet untrusted = new BitSet();
         for (int runs = random.nextInt(3); runs > 0; runs--) {
@@ -38,24 +38,25 @@ class TreeCodecTest {
             untrusted.set(first, random.nextInt(first, leaves) + 1);
         }
         List<LeafDigest> digests = new ArrayList<>();
-        for (int copies = 1; copies <= 9; copies += random.nextInt(1, 5)) {
+        for (int replicaCount = 1; replicaCount <= 9; replicaCount += random.nextInt(1, 5)) {
             for (int leaf = 0; leaf < leaves; leaf += random.nextInt(1, 20)) {
                 if (!untrusted.get(leaf)) {
                     VersionDigest digest = new VersionDigest(random.nextLong(), random.nextLong());
-                    digests.add(new LeafDigest(copies, leaf, digest));
+                    digests.add(new LeafDigest(replicaCount, leaf, digest));
                 }
             }
         }
-        return new Dated(random.nextLong() >>> 1, new TreeImage(leaves, untrusted, digests));
+        return new TreesAtCommit(
+                random.nextLong() >>> 1, new TreeSnapshot(leaves, untrusted, digests));
     }
 
-    private static byte[] encode(Dated trees) {
+    private static byte[] encode(TreesAtCommit trees) {
         Output out = new Output(1);
         TreeCodec.encode(out, trees);
         return out.toBytes();
     }
 
-    private static Dated decode(byte[] bytes) throws MalformedException {
+    private static TreesAtCommit decode(byte[] bytes) throws MalformedException {
         return TreeCodec.decode(ByteBuffer.wrap(bytes));
     }
 
@@ -69,56 +70,56 @@ class TreeCodecTest {
     }
 
     @Test
-    void format1StaysAsItWasWritten() throws IOException, MalformedException {
+    void format1MatchesTheGoldenFile() throws IOException, MalformedException {
         BitSet untrusted = new BitSet();
         untrusted.set(0, 2);
         untrusted.set(200, 256);
-        VersionDigest one = new VersionDigest(0x0123456789ABCDEFL, 1);
-        VersionDigest other = new VersionDigest(-1, -2);
-        TreeImage image =
-                new TreeImage(
+        VersionDigest firstDigest = new VersionDigest(0x0123456789ABCDEFL, 1);
+        VersionDigest secondDigest = new VersionDigest(-1, -2);
+        TreeSnapshot image =
+                new TreeSnapshot(
                         256,
                         untrusted,
                         List.of(
-                                new LeafDigest(1, 2, one),
-                                new LeafDigest(3, 2, other),
-                                new LeafDigest(3, 199, one)));
-        Dated trees = new Dated(1_000, image);
+                                new LeafDigest(1, 2, firstDigest),
+                                new LeafDigest(3, 2, secondDigest),
+                                new LeafDigest(3, 199, firstDigest)));
+        TreesAtCommit trees = new TreesAtCommit(1_000, image);
 
         assertThat(encode(trees)).isEqualTo(golden());
         assertThat(decode(golden())).isEqualTo(trees);
     }
 
     @Test
-    void whatIsWrittenIsReadBack() {
+    void treesRoundTrip() {
         Property.forAll(500, TREES, trees -> assertThat(decode(encode(trees))).isEqualTo(trees));
     }
 
     @Test
-    void aFlippedBitAndATruncationAreFoundOut() {
+    void bitFlipsAndTruncationsAreDetected() {
         Property.forAll(
                 300,
-                random -> new Object[] {encode(TREES.from(random)), random.nextInt(1 << 30)},
+                random -> new Object[] {encode(TREES.generate(random)), random.nextInt(1 << 30)},
                 example -> {
                     byte[] bytes = (byte[]) example[0];
-                    int at = (int) example[1];
-                    byte[] truncated = Arrays.copyOf(bytes, at % bytes.length);
+                    int position = (int) example[1];
+                    byte[] truncated = Arrays.copyOf(bytes, position % bytes.length);
                     assertThatThrownBy(() -> decode(truncated))
                             .isInstanceOf(MalformedException.class);
-                    bytes[at % bytes.length] ^= (byte) (1 << (at >>> 20) % Byte.SIZE);
+                    bytes[position % bytes.length] ^= (byte) (1 << (position >>> 20) % Byte.SIZE);
                     assertThatThrownBy(() -> decode(bytes)).isInstanceOf(MalformedException.class);
                 });
     }
 
     @Test
-    void alteredBytesWithARightChecksumAreRejectedOrReadInTheirOneForm() {
+    void mutatedBytesWithAValidChecksumAreRejectedOrCanonical() {
         Property.forAll(
                 5_000,
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    byte[] bytes = encode(TREES.from(random.split()));
-                    for (int left = random.nextInt(1, 4); left > 0; left--) {
+                    byte[] bytes = encode(TREES.generate(random.split()));
+                    for (int remaining = random.nextInt(1, 4); remaining > 0; remaining--) {
                         int end = random.nextBoolean() ? Math.min(30, bytes.length) : bytes.length;
                         bytes[random.nextInt(5, end)] =
                                 (byte) (random.nextBoolean() ? random.nextInt() : 0xFF);

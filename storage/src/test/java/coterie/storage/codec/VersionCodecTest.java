@@ -24,14 +24,14 @@ class VersionCodecTest {
         return new Input(HexFormat.of().parseHex(text.replace(" ", "")));
     }
 
-    private static void isMalformed(String context, String message) {
+    private static void assertMalformed(String context, String message) {
         assertThatThrownBy(() -> VersionCodec.decodeContext(hex(context)))
                 .isInstanceOf(MalformedException.class)
                 .hasMessageContaining(message);
     }
 
     @Test
-    void contextsAndSiblingsAreReadBackAsTheyWereWritten() {
+    void contextsAndSiblingsRoundTrip() {
         Property.forAll(
                 2_000,
                 SampleRecords.RECORDS,
@@ -48,14 +48,15 @@ class VersionCodecTest {
     }
 
     @Test
-    void expiringValuesHaveTheirOwnKindsAndA64BitTime() throws MalformedException {
-        long in2100 = 4_102_444_800_000L;
+    void expiringValuesAreEncodedWithDistinctTypeTagsAndA64BitExpiryTime()
+            throws MalformedException {
+        long year2100Millis = 4_102_444_800_000L;
         Map<String, Value> layouts =
                 Map.of(
                         "02000003bb2cc3d80001740107",
-                        new Content("t", new byte[] {7}, in2100),
+                        new Content("t", new byte[] {7}, year2100Millis),
                         "03000003bb2cc3d800",
-                        new Tombstone(in2100));
+                        new Tombstone(year2100Millis));
         for (Map.Entry<String, Value> layout : layouts.entrySet()) {
             Output out = new Output();
             VersionCodec.encode(out, layout.getValue());
@@ -75,26 +76,26 @@ class VersionCodecTest {
     }
 
     @Test
-    void whatIsNotInItsOneFormIsRejected() {
-        String one = "0000000000000001 05";
-        String two = "0000000000000002 05";
-        isMalformed("02" + two + one + "02 0000 0100 00", "not in order");
-        isMalformed("02" + one + one + "02 0000 0100 00", "not in order");
-        isMalformed("02" + one + two + "02 0100 0000 00", "canonical");
-        isMalformed("01" + one + "02 0000 0001 00", "canonical");
-        isMalformed("01" + one + "00 01 0000", "canonical");
-        isMalformed("01" + one + "01 0003 01 0002", "canonical");
-        isMalformed("02" + one + two + "01 0000 00", "canonical");
-        isMalformed("01" + one + "01 0100 00", "actor 1 of 1");
-        isMalformed("01 0000000000000001 00 01 0000 00", "a birth of 0");
-        isMalformed("01" + one + "01 00 FBFFFFFFFFFFFFFF7F 00", "63 bits");
-        isMalformed("01" + one + "01 00 8000 00", "shortest form");
+    void nonCanonicalEncodingsAreRejected() {
+        String actor1 = "0000000000000001 05";
+        String actor2 = "0000000000000002 05";
+        assertMalformed("02" + actor2 + actor1 + "02 0000 0100 00", "not in order");
+        assertMalformed("02" + actor1 + actor1 + "02 0000 0100 00", "not in order");
+        assertMalformed("02" + actor1 + actor2 + "02 0100 0000 00", "canonical");
+        assertMalformed("01" + actor1 + "02 0000 0001 00", "canonical");
+        assertMalformed("01" + actor1 + "00 01 0000", "canonical");
+        assertMalformed("01" + actor1 + "01 0003 01 0002", "canonical");
+        assertMalformed("02" + actor1 + actor2 + "01 0000 00", "canonical");
+        assertMalformed("01" + actor1 + "01 0100 00", "actor 1 of 1");
+        assertMalformed("01 0000000000000001 00 01 0000 00", "a birth of 0");
+        assertMalformed("01" + actor1 + "01 00 FBFFFFFFFFFFFFFF7F 00", "63 bits");
+        assertMalformed("01" + actor1 + "01 00 8000 00", "shortest form");
     }
 
     @Test
-    void aLengthThatLiesAllocatesNothing() {
-        isMalformed("FFFFFFFF07", "2147483647 things are announced where 0 bytes are left");
-        isMalformed("FFFFFFFFFFFFFFFFFF01", "18446744073709551615 things");
+    void oversizedLengthIsRejectedBeforeAllocation() {
+        assertMalformed("FFFFFFFF07", "2147483647 things are announced where 0 bytes are left");
+        assertMalformed("FFFFFFFFFFFFFFFFFF01", "18446744073709551615 things");
         assertThatThrownBy(() -> VersionCodec.decodeValue(hex("01 FFFFFFFF07 00")))
                 .isInstanceOf(MalformedException.class);
         assertThatThrownBy(() -> VersionCodec.decodeValue(hex("01 00 FFFFFFFF07 00")))
@@ -105,22 +106,23 @@ class VersionCodecTest {
     }
 
     @Test
-    void anyBytesAreRejectedOrReadInTheirOneForm() {
+    void randomBytesAreRejectedOrCanonical() {
         Property.forAll(
                 20_000,
                 Gen.bytes(0, 60),
                 bytes -> {
-                    byte[] likely = bytes.clone();
-                    for (int i = 0; i < likely.length; i++) {
-                        likely[i] &= i % 3 == 0 ? 0x03 : (byte) 0xFF;
+                    byte[] plausibleBytes = bytes.clone();
+                    for (int i = 0; i < plausibleBytes.length; i++) {
+                        plausibleBytes[i] &= i % 3 == 0 ? 0x03 : (byte) 0xFF;
                     }
                     try {
-                        Input in = new Input(likely);
+                        Input in = new Input(plausibleBytes);
                         Siblings siblings = VersionCodec.decodeSiblings(in);
                         Output out = new Output();
                         VersionCodec.encode(out, siblings);
-                        assertThat(out.size()).isEqualTo(likely.length - in.remaining());
-                        assertThat(out.toBytes()).isEqualTo(Arrays.copyOf(likely, out.size()));
+                        assertThat(out.size()).isEqualTo(plausibleBytes.length - in.remaining());
+                        assertThat(out.toBytes())
+                                .isEqualTo(Arrays.copyOf(plausibleBytes, out.size()));
                     } catch (MalformedException expected) {
                         assertThat(expected).hasMessageMatching(".+");
                     }
@@ -128,10 +130,10 @@ class VersionCodecTest {
     }
 
     @Test
-    void numbersOfVariableLengthAreReadBackAtEveryBoundary() throws MalformedException {
+    void varintsRoundTripAroundEveryPowerOfTwo() throws MalformedException {
         for (int shift = 0; shift < Long.SIZE; shift++) {
-            for (long near = -1; near <= 1; near++) {
-                long number = (1L << shift) + near;
+            for (long offset = -1; offset <= 1; offset++) {
+                long number = (1L << shift) + offset;
                 Output out = new Output();
                 out.varint(number);
                 assertThat(new Input(out.toBytes()).varint()).isEqualTo(number);

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.Key;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
 import coterie.storage.DropRecord;
 import coterie.storage.EngineHarness;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Update;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
@@ -37,36 +37,36 @@ final class BucketNamesTest {
     private static final Dot DOT = new Dot(new Actor(1, 1), 1);
     private static final Siblings VALUE =
             Siblings.of(
-                    CausalContext.EMPTY.withVector(DOT),
+                    CausalContext.EMPTY.withAllUpTo(DOT),
                     List.of(new Sibling(DOT, 0, new Content("a/b", new byte[1]))));
 
-    private SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.WIDE);
+    private SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.GENEROUS);
     private boolean isDurable;
 
-    private void changeRecord(Key key, boolean isThere) {
+    private void changeRecord(Key key, boolean isPresent) {
         Update update =
-                isThere
-                        ? new Merge(new SharedRecord(VALUE, 3), false)
+                isPresent
+                        ? new Merge(new ReplicatedRecord(VALUE, 3), false)
                         : new DropRecord(new ExpectedVersion(key, VersionDigest.of(key, VALUE, 3)));
         shard.engine().update(key, update, _ -> isDurable = true);
     }
 
-    private void changeCell(Key key, boolean isListed) {
-        CellUpdate<Boolean> update =
-                CellUpdate.of(cells -> {
-                    cells.put(key, new byte[1], isListed);
+    private void changeRegister(Key key, boolean isListed) {
+        RegisterRowUpdate<Boolean> update =
+                RegisterRowUpdate.of(rows -> {
+                    rows.put(key, new byte[1], isListed);
                     return true;
                 });
         shard.engine()
-                .change(
+                .updateRegisters(
                         EngineHarness.PARTITIONER.of(key),
                         update,
-                        CellListener.of(done -> isDurable = done, () -> {}));
+                        RegisterUpdateListener.of(done -> isDurable = done, () -> {}));
     }
 
-    private SortedSet<String> buckets(boolean ofCells) {
+    private SortedSet<String> buckets(boolean forRegisters) {
         try {
-            return ((Engine) shard.engine()).buckets(ofCells);
+            return ((Engine) shard.engine()).buckets(forRegisters);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -74,38 +74,38 @@ final class BucketNamesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theyAreThoseOfTheKeysThatAreThere(boolean ofCells) {
+    void bucketListMatchesTheStoredKeys(boolean forRegisters) {
         Property.forAll(
                 30,
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    shard = new SimulatedHarness(EngineHarness.Bounds.WIDE);
-                    Set<Key> there = new LinkedHashSet<>();
+                    shard = new SimulatedHarness(EngineHarness.Bounds.GENEROUS);
+                    Set<Key> presentKeys = new LinkedHashSet<>();
                     for (int step = 0; step < 100; step++) {
                         String bucket = BUCKETS.get(random.nextInt(BUCKETS.size()));
                         Key key = Key.of(bucket, new byte[] {(byte) ('k' + random.nextInt(3))});
-                        boolean comes = random.nextInt(3) == 0;
-                        boolean _ = comes ? there.add(key) : there.remove(key);
+                        boolean isAdded = random.nextInt(3) == 0;
+                        boolean _ = isAdded ? presentKeys.add(key) : presentKeys.remove(key);
                         isDurable = false;
-                        if (ofCells) {
-                            changeCell(key, comes);
+                        if (forRegisters) {
+                            changeRegister(key, isAdded);
                         } else {
-                            changeRecord(key, comes);
+                            changeRecord(key, isAdded);
                         }
                         shard.runUntil(() -> isDurable);
                         if (random.nextInt(10) == 0) {
-                            shard.drain();
+                            shard.requestFlush();
                         }
 
-                        assertThat(buckets(ofCells))
+                        assertThat(buckets(forRegisters))
                                 .containsExactlyElementsOf(
-                                        there.stream()
+                                        presentKeys.stream()
                                                 .map(Key::bucket)
                                                 .distinct()
                                                 .sorted()
                                                 .toList());
-                        assertThat(buckets(!ofCells)).isEmpty();
+                        assertThat(buckets(!forRegisters)).isEmpty();
                     }
                 });
     }

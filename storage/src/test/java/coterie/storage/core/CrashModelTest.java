@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Test;
 class CrashModelTest {
 
     private static final int KEYS = 12;
-    private static final int LIVES = 6;
+    private static final int RESTARTS = 6;
     private static final int STEPS = 60;
     private static final EngineHarness.Bounds BOUNDS =
             new EngineHarness.Bounds(4_096, 64L << 20, 16L << 20);
 
     @Test
-    void whateverHappensNothingAcknowledgedIsLost() {
+    void acknowledgedWritesSurviveRandomFlushesAndCrashes() {
         Property.forAll(300, Gen.longs(), seed -> new Run(seed).run());
     }
 
@@ -52,7 +52,7 @@ class CrashModelTest {
         /** By key, the number last written. */
         private final Map<Integer, Long> written = new TreeMap<>();
 
-        private long number;
+        private long lastVersion;
 
         Run(long seed) {
             random = new SplittableRandom(seed);
@@ -60,7 +60,7 @@ class CrashModelTest {
         }
 
         void run() {
-            for (int life = 0; life < LIVES; life++) {
+            for (int restart = 0; restart < RESTARTS; restart++) {
                 for (int step = random.nextInt(STEPS); step > 0; step--) {
                     step();
                 }
@@ -75,7 +75,7 @@ class CrashModelTest {
 
         private void step() {
             switch (random.nextInt(8)) {
-                case 0 -> shard.drain();
+                case 0 -> shard.requestFlush();
                 case 1, 2, 3 -> {
                     for (int i = random.nextInt(6); i > 0 && shard.step(); i--) {}
                 }
@@ -84,17 +84,17 @@ class CrashModelTest {
         }
 
         private void write(int key) {
-            long mine = ++number;
+            long version = ++lastVersion;
             byte[] bytes = new byte[Long.BYTES + random.nextInt(3_000)];
-            ByteBuffer.wrap(bytes).putLong(mine);
-            written.put(key, mine);
+            ByteBuffer.wrap(bytes).putLong(version);
+            written.put(key, version);
             CoordinatedWrite write =
                     new CoordinatedWrite(
                             null, new Content("a/b", bytes), 0, 3, EngineProbe.LIMITS, true);
             UpdateListener listener =
                     outcome -> {
                         assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
-                        acknowledged.put(key, mine);
+                        acknowledged.put(key, version);
                     };
             shard.engine()
                     .update(
@@ -104,25 +104,27 @@ class CrashModelTest {
         }
 
         private static Slot slot(String key) {
-            return new Slot.Own(EngineProbe.key(key));
+            return new Slot.LocalReplica(EngineProbe.key(key));
         }
 
         private void check() {
             for (int key = 0; key < KEYS; key++) {
-                long found = read("k" + key);
-                assertThat(read("twin" + key)).as("written in the same commit").isEqualTo(found);
-                assertThat(found)
+                long storedVersion = read("k" + key);
+                assertThat(read("twin" + key))
+                        .as("written in the same commit")
+                        .isEqualTo(storedVersion);
+                assertThat(storedVersion)
                         .isBetween(
                                 acknowledged.getOrDefault(key, 0L), written.getOrDefault(key, 0L));
-                acknowledged.put(key, found);
-                written.put(key, found);
+                acknowledged.put(key, storedVersion);
+                written.put(key, storedVersion);
             }
         }
 
         private long read(String key) {
-            List<RecordLookup> heard = new ArrayList<>();
-            shard.engine().read(EngineProbe.key(key), heard::add);
-            List<Sibling> siblings = heard.getFirst().siblings().values();
+            List<RecordLookup> results = new ArrayList<>();
+            shard.engine().read(EngineProbe.key(key), results::add);
+            List<Sibling> siblings = results.getFirst().siblings().values();
             assertThat(siblings).hasSizeLessThanOrEqualTo(1);
             return siblings.isEmpty()
                     ? 0

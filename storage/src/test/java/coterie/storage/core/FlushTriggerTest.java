@@ -12,84 +12,84 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** When LMDB takes over what is in the log. */
 class FlushTriggerTest {
 
-    private static final long MEMORY_BYTES = 1 << 20;
-    private static final int TIMES = 100;
+    private static final long MEMTABLE_BYTES = 1 << 20;
+    private static final int SAMPLES = 100;
 
-    private final FlushTrigger backlog =
+    private final FlushTrigger trigger =
             new FlushTrigger(
                     new WriteBuffers(false, 0, new KeyedHash(1)),
-                    MEMORY_BYTES,
+                    MEMTABLE_BYTES,
                     new SplittableRandom(1),
                     0);
 
     /** How long a log must be until LMDB takes over, with nothing in memory and no time passed. */
-    private long drawn() {
-        backlog.grows(0);
+    private long logBytesUntilDue() {
+        trigger.beforeAppend(0);
         long bytes = 0;
-        for (; !backlog.isDue(0); bytes += 4096) {
-            backlog.grew(4096);
+        for (; !trigger.isDue(0); bytes += 4096) {
+            trigger.afterAppend(4096);
         }
         return bytes;
     }
 
     @Test
-    void eachTimeAnotherPointIsDrawnNotFarBelowTheBound() {
-        long bound = FlushTrigger.LOG_FACTOR * MEMORY_BYTES;
-        long[] points =
-                LongStream.range(0, TIMES)
+    void eachFlushGetsARandomThresholdBetween80And100PercentOfTheLimit() {
+        long limit = FlushTrigger.LOG_TO_MEMTABLE_RATIO * MEMTABLE_BYTES;
+        long[] thresholds =
+                LongStream.range(0, SAMPLES)
                         .map(_ -> {
-                            long point = drawn();
-                            backlog.isTaken();
-                            return point;
+                            long threshold = logBytesUntilDue();
+                            trigger.onFlushStarted();
+                            return threshold;
                         })
                         .toArray();
-        assertThat(LongStream.of(points))
-                .allMatch(point -> point >= bound * 4 / 5 && point <= bound);
-        assertThat(LongStream.of(points).distinct().count()).isGreaterThan(TIMES / 2);
+        assertThat(LongStream.of(thresholds))
+                .allMatch(threshold -> threshold >= limit * 4 / 5 && threshold <= limit);
+        assertThat(LongStream.of(thresholds).distinct().count()).isGreaterThan(SAMPLES / 2);
     }
 
     @ParameterizedTest
     @CsvSource({"16, 5", "64, 20", "256, 60"})
-    void moreMemoryMayTakeLongerToFill(long mebibytes, long seconds) {
-        FlushTrigger larger =
+    void ageLimitGrowsWithMemtableSize(long mebibytes, long seconds) {
+        FlushTrigger sizedTrigger =
                 new FlushTrigger(
                         new WriteBuffers(false, 0, new KeyedHash(1)),
                         mebibytes << 20,
                         new SplittableRandom(1),
                         0);
         long age = TimeUnit.SECONDS.toNanos(seconds);
-        larger.grows(0);
+        sizedTrigger.beforeAppend(0);
 
-        assertThat(larger.isDue(age * 4 / 5 - 1)).isFalse();
-        assertThat(larger.isDue(age)).isTrue();
-        assertThat(larger.dueNanos(0)).isBetween(age * 4 / 5, age + 1);
+        assertThat(sizedTrigger.isDue(age * 4 / 5 - 1)).isFalse();
+        assertThat(sizedTrigger.isDue(age)).isTrue();
+        assertThat(sizedTrigger.nanosUntilDue(0)).isBetween(age * 4 / 5, age + 1);
     }
 
     @Test
-    void manySmallRowsFillItWhateverTheMemory() {
-        WriteBuffers layers = new WriteBuffers(false, 0, new KeyedHash(1));
-        FlushTrigger large = new FlushTrigger(layers, 1L << 30, new SplittableRandom(1), 0);
+    void rowLimitAppliesRegardlessOfMemtableSize() {
+        WriteBuffers buffers = new WriteBuffers(false, 0, new KeyedHash(1));
+        FlushTrigger largeTrigger = new FlushTrigger(buffers, 1L << 30, new SplittableRandom(1), 0);
         for (int row = 0; row < FlushTrigger.MAX_ROWS; row++) {
-            assertThat(large.isFull()).isFalse();
-            MemtableTest.put(layers, "k" + row, null);
-            MemtableTest.sync(layers);
+            assertThat(largeTrigger.isFull()).isFalse();
+            MemtableTest.put(buffers, "k" + row, null);
+            MemtableTest.sync(buffers);
         }
 
-        assertThat(large.isDue(0)).isTrue();
-        assertThat(large.isFull()).isTrue();
+        assertThat(largeTrigger.isDue(0)).isTrue();
+        assertThat(largeTrigger.isFull()).isTrue();
     }
 
     @Test
-    void itIsFullOnlyAtTheBoundAndDueOfOldAge() {
-        long bound = FlushTrigger.LOG_FACTOR * MEMORY_BYTES;
-        backlog.grows(0);
-        backlog.grew(bound - 1);
-        assertThat(backlog.isDue(0)).isTrue();
-        assertThat(backlog.isFull()).isFalse();
-        backlog.grew(1);
-        assertThat(backlog.isFull()).isTrue();
-        backlog.isTaken();
-        assertThat(backlog.isDue(FlushTrigger.AGE_STEP_NANOS * 4 / 5 - 1)).isFalse();
-        assertThat(backlog.isDue(FlushTrigger.AGE_STEP_NANOS)).isTrue();
+    void triggerIsFullOnlyAtTheLimitAndBecomesDueWithAge() {
+        long limit = FlushTrigger.LOG_TO_MEMTABLE_RATIO * MEMTABLE_BYTES;
+        trigger.beforeAppend(0);
+        trigger.afterAppend(limit - 1);
+        assertThat(trigger.isDue(0)).isTrue();
+        assertThat(trigger.isFull()).isFalse();
+        trigger.afterAppend(1);
+        assertThat(trigger.isFull()).isTrue();
+        trigger.onFlushStarted();
+        assertThat(trigger.isDue(FlushTrigger.AGE_STEP_NANOS * 4 / 5 - 1)).isFalse();
+        assertThat(trigger.isDue(FlushTrigger.AGE_STEP_NANOS)).isTrue();
     }
 }

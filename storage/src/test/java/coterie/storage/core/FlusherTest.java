@@ -6,15 +6,15 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.CellProbe;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
+import coterie.storage.RegisterRowProbe;
 import coterie.storage.RemoveDeliveredHint;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.SiblingLimits;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
@@ -41,19 +41,19 @@ import org.junit.jupiter.api.Test;
 
 /** A drain of several pieces. */
 class FlusherTest {
-    private static final int KEYS = 3 * Flusher.PIECE_ROWS + 1;
-    private static final SiblingLimits LARGE = new SiblingLimits(1, 1 << 20);
+    private static final int KEYS = 3 * Flusher.PACED_CHUNK_ROWS + 1;
+    private static final SiblingLimits LARGE_VALUE_LIMITS = new SiblingLimits(1, 1 << 20);
     private static final Dot DOT = new Dot(new Actor(1, 1), 1);
-    private static final Siblings HINTED =
+    private static final Siblings HINT_SIBLINGS =
             Siblings.of(
-                    CausalContext.EMPTY.withVector(DOT),
+                    CausalContext.EMPTY.withAllUpTo(DOT),
                     List.of(new Sibling(DOT, 0, new Content("a/b", new byte[1]))));
 
-    private SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.WIDE);
-    private int durable;
+    private SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.GENEROUS);
+    private int durableCount;
 
     private void write(String prefix) {
-        durable = 0;
+        durableCount = 0;
         for (int i = 0; i < KEYS; i++) {
             shard.engine()
                     .update(
@@ -64,28 +64,28 @@ class FlusherTest {
                                     0,
                                     3,
                                     EngineProbe.LIMITS),
-                            _ -> durable++);
+                            _ -> durableCount++);
         }
-        shard.runUntil(() -> durable == KEYS);
+        shard.runUntil(() -> durableCount == KEYS);
     }
 
-    private int stored() {
+    private int flushedRecords() {
         return shard.disk().table(ShardTable.RECORDS).size();
     }
 
     /** The listing's rows come first, and fill whole pieces but for one row. */
-    private static int storedAfter(int pieces) {
-        return pieces * Flusher.PIECE_ROWS - KEYS % Flusher.PIECE_ROWS;
+    private static int recordsAfterChunks(int chunks) {
+        return chunks * Flusher.PACED_CHUNK_ROWS - KEYS % Flusher.PACED_CHUNK_ROWS;
     }
 
-    private void drainUpTo(int pieces) {
+    private void writeAndFlushChunks(int chunks) {
         write("k");
-        shard.drain();
-        shard.runUntil(() -> stored() == storedAfter(pieces));
+        shard.requestFlush();
+        shard.runUntil(() -> flushedRecords() == recordsAfterChunks(chunks));
     }
 
     @Test
-    void aCrashBetweenPiecesLosesNothingWhateverWasWrittenMeanwhile() {
+    void crashBetweenChunksLosesNoWrites() {
         Property.forAll(
                 40,
                 Gen.longs(),
@@ -93,75 +93,77 @@ class FlusherTest {
                     SplittableRandom random = new SplittableRandom(seed);
                     shard =
                             new SimulatedHarness(
-                                    EngineHarness.Bounds.WIDE, Durability.SYNC, 16 << 20, seed);
-                    drainUpTo(random.nextInt(1, 4));
-                    boolean writesOn = random.nextBoolean();
-                    if (writesOn) {
+                                    EngineHarness.Bounds.GENEROUS, Durability.SYNC, 16 << 20, seed);
+                    writeAndFlushChunks(random.nextInt(1, 4));
+                    boolean writesDuringFlush = random.nextBoolean();
+                    if (writesDuringFlush) {
                         write("later");
                     }
 
                     shard.crash();
 
-                    assertThat(stored()).isEqualTo(writesOn ? 2 * KEYS : KEYS);
+                    assertThat(flushedRecords()).isEqualTo(writesDuringFlush ? 2 * KEYS : KEYS);
                 });
     }
 
     @Test
-    void theSimulatedDiskDamagesNoRowThatAStartWouldStoreAgain() {
-        drainUpTo(1);
+    void corruptionInjectedDuringAFlushDoesNotAffectRecovery() {
+        writeAndFlushChunks(1);
 
         shard.disk().corrupt(ShardTable.RECORDS, shard.disk().table(ShardTable.RECORDS).firstKey());
         shard.crash();
 
-        assertThat(stored()).isEqualTo(KEYS);
+        assertThat(flushedRecords()).isEqualTo(KEYS);
     }
 
     @Test
-    void keysThatAreWrittenAgainTakeNoMoreMemoryAndTheirLastRecordsAreStored() {
+    void overwrittenKeysUseNoExtraMemoryAndFlushTheirLatestRecords() {
         write("k");
-        WriteBuffers layers = ((Engine) shard.engine()).layers();
-        long once = layers.activeBytes();
+        WriteBuffers buffers = ((Engine) shard.engine()).buffers();
+        long bytesAfterFirstWrite = buffers.activeBytes();
 
         write("k");
 
-        assertThat(layers.activeBytes()).isEqualTo(once);
+        assertThat(buffers.activeBytes()).isEqualTo(bytesAfterFirstWrite);
         shard.restart();
-        List<RecordLookup> read = new ArrayList<>();
-        shard.engine().read(EngineProbe.key("k0"), read::add);
-        shard.runUntil(() -> !read.isEmpty());
-        assertThat(read.getFirst().siblings().values()).hasSize(2);
+        List<RecordLookup> results = new ArrayList<>();
+        shard.engine().read(EngineProbe.key("k0"), results::add);
+        shard.runUntil(() -> !results.isEmpty());
+        assertThat(results.getFirst().siblings().values()).hasSize(2);
     }
 
-    private void putCell(Key key, String content) {
-        CellProbe probe = new CellProbe(shard);
-        probe.answer(probe.send(EngineHarness.PARTITIONER.of(key), CellProbe.put(key, content)));
+    private void putRegister(Key key, String content) {
+        RegisterRowProbe probe = new RegisterRowProbe(shard);
+        probe.awaitResult(
+                probe.send(EngineHarness.PARTITIONER.of(key), RegisterRowProbe.put(key, content)));
     }
 
     @Test
-    void aCellThatIsWrittenAgainCountsOnceInMemoryAndEachTimeForTheLog() {
+    void overwrittenRegisterCountsOnceInMemoryButEachTimeInTheLog() {
         Key key = EngineProbe.key("k");
-        WriteBuffers layers = ((Engine) shard.engine()).layers();
-        putCell(key, "a".repeat(1_000));
-        long once = layers.activeBytes();
+        WriteBuffers buffers = ((Engine) shard.engine()).buffers();
+        putRegister(key, "a".repeat(1_000));
+        long bytesAfterFirstWrite = buffers.activeBytes();
 
-        putCell(key, "b".repeat(1_010));
-        putCell(key, "c".repeat(990));
+        putRegister(key, "b".repeat(1_010));
+        putRegister(key, "c".repeat(990));
 
-        assertThat(layers.activeBytes()).isEqualTo(once);
-        assertThat(layers.activeWrittenBytes()).isGreaterThanOrEqualTo(once + 2_000);
+        assertThat(buffers.activeBytes()).isEqualTo(bytesAfterFirstWrite);
+        assertThat(buffers.activeWrittenBytes())
+                .isGreaterThanOrEqualTo(bytesAfterFirstWrite + 2_000);
         shard.restart();
-        assertThat(new CellProbe(shard).read(key)).endsWith("c".repeat(990));
+        assertThat(new RegisterRowProbe(shard).read(key)).endsWith("c".repeat(990));
     }
 
     @Test
-    void theRoomThatACellHasOutgrownGoesOnCounting() {
+    void oldArenaSpaceStillCountsAfterARegisterGrows() {
         Key key = EngineProbe.key("k");
-        WriteBuffers layers = ((Engine) shard.engine()).layers();
+        WriteBuffers buffers = ((Engine) shard.engine()).buffers();
 
-        putCell(key, "a".repeat(1_000));
-        putCell(key, "b".repeat(2_000));
+        putRegister(key, "a".repeat(1_000));
+        putRegister(key, "b".repeat(2_000));
 
-        assertThat(layers.activeBytes()).isGreaterThan(3_000);
+        assertThat(buffers.activeBytes()).isGreaterThan(3_000);
     }
 
     private List<UpdateOutcome> writeHotKey(int times, int valueBytes) {
@@ -169,7 +171,7 @@ class FlusherTest {
         List<UpdateOutcome> outcomes = new ArrayList<>();
         while (outcomes.size() < times) {
             int before = outcomes.size();
-            Update write = new CoordinatedWrite(null, value, 0, 3, LARGE, true);
+            Update write = new CoordinatedWrite(null, value, 0, 3, LARGE_VALUE_LIMITS, true);
             shard.engine().update(EngineProbe.key("hot"), write, outcomes::add);
             shard.runUntil(() -> outcomes.size() > before);
         }
@@ -180,33 +182,33 @@ class FlusherTest {
     private long logBytesAfterWriting(int times, int valueBytes) throws IOException {
         assertThat(writeHotKey(times, valueBytes))
                 .hasOnlyElementsOfType(UpdateOutcome.Durable.class);
-        shard.shut();
+        shard.shutDown();
         return logBytes();
     }
 
     private long logBytes() throws IOException {
-        return shard.disk().opened(StorageSettings.defaults(1)).log().open().stream()
-                .mapToLong(Segment::bytes)
+        return shard.disk().open(StorageSettings.defaults(1)).log().open().stream()
+                .mapToLong(Segment::sizeBytes)
                 .sum();
     }
 
     @Test
-    void theLogKeepsTheRoomOfALongBatchForTheNext() throws IOException {
-        long overlayBytes = CommitLog.USUAL_SPARE_BYTES * 3 / 8;
-        EngineHarness.Bounds roomy = new EngineHarness.Bounds(64, 1L << 30, 0);
-        shard = new SimulatedHarness(roomy, Durability.SYNC, overlayBytes, 1);
+    void logKeepsFlushedSegmentsForReuse() throws IOException {
+        long memtableBytes = CommitLog.DEFAULT_SPARE_BYTES * 3 / 8;
+        EngineHarness.Bounds largeDisk = new EngineHarness.Bounds(64, 1L << 30, 0);
+        shard = new SimulatedHarness(largeDisk, Durability.SYNC, memtableBytes, 1);
 
         assertThat(logBytesAfterWriting(90, 1_000_000))
-                .isBetween(3 * overlayBytes, FlushTrigger.LOG_FACTOR * overlayBytes);
+                .isBetween(3 * memtableBytes, FlushTrigger.LOG_TO_MEMTABLE_RATIO * memtableBytes);
     }
 
     @Test
-    void anIdleShardGivesItsSpareLogBack() throws IOException {
+    void idleShardDeletesSpareLogSegments() throws IOException {
         shard =
                 new SimulatedHarness(
                         new EngineHarness.Bounds(64, 1L << 30, 0),
                         Durability.SYNC,
-                        CommitLog.USUAL_SPARE_BYTES / 2,
+                        CommitLog.DEFAULT_SPARE_BYTES / 2,
                         1);
         writeHotKey(60, 1_000_000);
         long busyBytes = logBytes();
@@ -221,9 +223,11 @@ class FlusherTest {
     }
 
     @Test
-    void aDiskThatFillsLaterGetsThatRoomBack() throws IOException {
-        EngineHarness.Bounds roomy = new EngineHarness.Bounds(64, 1L << 30, 0);
-        shard = new SimulatedHarness(roomy, Durability.SYNC, CommitLog.USUAL_SPARE_BYTES / 2, 1);
+    void spareLogSegmentsAreDeletedWhenTheDiskFills() throws IOException {
+        EngineHarness.Bounds largeDisk = new EngineHarness.Bounds(64, 1L << 30, 0);
+        shard =
+                new SimulatedHarness(
+                        largeDisk, Durability.SYNC, CommitLog.DEFAULT_SPARE_BYTES / 2, 1);
         assertThat(logBytesAfterWriting(90, 1_000_000)).isGreaterThan(80 << 20);
         shard.start();
 
@@ -231,17 +235,17 @@ class FlusherTest {
 
         assertThat(writeHotKey(1, 1_000_000))
                 .containsExactly(new UpdateOutcome.Rejected(UpdateOutcome.Cause.FULL));
-        shard.disk().mend();
-        shard.shut();
+        shard.disk().clearFaults();
+        shard.shutDown();
         assertThat(logBytes()).isLessThan(70 << 20);
     }
 
     @Test
-    void theLogOfAHotKeyTakesNoMoreThanAPartOfLittleRoom() throws IOException {
-        long roomBytes = 8 << 20;
-        shard = new SimulatedHarness(new EngineHarness.Bounds(64, roomBytes, 0));
+    void logOfAHotKeyUsesLessThanHalfOfASmallDisk() throws IOException {
+        long capacityBytes = 8 << 20;
+        shard = new SimulatedHarness(new EngineHarness.Bounds(64, capacityBytes, 0));
 
-        assertThat(logBytesAfterWriting(200, 100_000)).isLessThan(roomBytes / 2);
+        assertThat(logBytesAfterWriting(200, 100_000)).isLessThan(capacityBytes / 2);
     }
 
     private void addSibling(int key, int valueBytes) {
@@ -259,7 +263,7 @@ class FlusherTest {
     }
 
     @Test
-    void theLogTakesEachSiblingOnce() throws IOException {
+    void eachSiblingValueIsLoggedOnlyOnce() throws IOException {
         shard = new SimulatedHarness(new EngineHarness.Bounds(64, 1L << 30, 0));
         for (int i = 0; i < 20; i++) {
             addSibling(0, 50_000);
@@ -270,7 +274,7 @@ class FlusherTest {
 
     /** Each start of a simulated shard compares its tables with all that was synced. */
     @Test
-    void aCrashAtAnyPointOfAFlushRestoresTheOmittedValues() {
+    void replayRestoresValuesOmittedFromDeltasAfterACrashAtAnyPoint() {
         Property.forAll(
                 40,
                 Gen.longs(),
@@ -278,7 +282,7 @@ class FlusherTest {
                     SplittableRandom random = new SplittableRandom(seed);
                     shard =
                             new SimulatedHarness(
-                                    EngineHarness.Bounds.WIDE, Durability.SYNC, 16 << 10, seed);
+                                    EngineHarness.Bounds.GENEROUS, Durability.SYNC, 16 << 10, seed);
                     int[] siblings = new int[6];
                     for (int i = 0; i < 80; i++) {
                         int key = random.nextInt(siblings.length);
@@ -290,50 +294,52 @@ class FlusherTest {
                     }
                     shard.crash();
                     for (int key = 0; key < siblings.length; key++) {
-                        List<RecordLookup> read = new ArrayList<>();
-                        shard.engine().read(EngineProbe.key("k" + key), read::add);
-                        assertThat(read.getFirst().siblings().sizeBytes())
+                        List<RecordLookup> results = new ArrayList<>();
+                        shard.engine().read(EngineProbe.key("k" + key), results::add);
+                        assertThat(results.getFirst().siblings().sizeBytes())
                                 .isEqualTo(300L * siblings[key]);
                     }
                 });
     }
 
     @Test
-    void noRecordIsCountedTwiceMeanwhile() {
-        drainUpTo(2);
+    void keyCountIsCorrectDuringAFlush() {
+        writeAndFlushChunks(2);
 
         assertThat(shard.engine().statistics().keys()).isEqualTo(KEYS);
     }
 
     @Test
-    void aFlushShowsNoPartOfAGroupUntilItIsClosed() {
-        drainUpTo(1);
+    void flushesAreAtomicWhileAFlushHandleIsOpen() {
+        writeAndFlushChunks(1);
         try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {
             shard.runUntil(flush::isDone);
-            assertThat(stored()).isEqualTo(KEYS);
+            assertThat(flushedRecords()).isEqualTo(KEYS);
             write("later");
-            shard.drain();
-            shard.runUntil(() -> stored() > KEYS);
-            assertThat(stored()).isEqualTo(2 * KEYS);
+            shard.requestFlush();
+            shard.runUntil(() -> flushedRecords() > KEYS);
+            assertThat(flushedRecords()).isEqualTo(2 * KEYS);
         }
         write("last");
-        shard.drain();
-        shard.runUntil(() -> stored() > 2 * KEYS);
-        assertThat(stored()).isEqualTo(2 * KEYS + storedAfter(1));
+        shard.requestFlush();
+        shard.runUntil(() -> flushedRecords() > 2 * KEYS);
+        assertThat(flushedRecords()).isEqualTo(2 * KEYS + recordsAfterChunks(1));
     }
 
     @Test
-    void aLogThatEndsBeforeWhatADrainHadBegunWithIsDamaged() throws IOException {
-        shard.engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
+    void losingTheLogDuringAFlushIsDetectedAsDataLoss() throws IOException {
+        shard.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
         shard.restart();
-        assertThat(shard.engine().startedEmpty()).isFalse();
-        drainUpTo(1);
+        assertThat(shard.engine().mayHaveLostData()).isFalse();
+        writeAndFlushChunks(1);
 
-        assertThat(recoveredWithoutLog().startedEmpty()).isTrue();
+        assertThat(recoveredWithoutLog().mayHaveLostData()).isTrue();
     }
 
     private ShardState recoveredWithoutLog() throws IOException {
-        Engine.Disk disk = shard.disk().opened(StorageSettings.defaults(1));
+        Engine.Disk disk = shard.disk().open(StorageSettings.defaults(1));
         for (Segment segment : disk.log().open()) {
             segment.delete();
         }
@@ -350,104 +356,108 @@ class FlusherTest {
     }
 
     @Test
-    void aTombstoneReachesTheTablesTogetherWithItsRowForTheCollector() {
+    void tombstoneIsFlushedTogetherWithItsPurgeIndexRow() {
         for (int i = 0; i < KEYS; i++) {
             shard.engine()
                     .update(
                             EngineProbe.key("k" + i),
                             new CoordinatedWrite(
                                     null, Tombstone.TOMBSTONE, 0, 3, EngineProbe.LIMITS),
-                            _ -> durable++);
+                            _ -> durableCount++);
         }
-        shard.runUntil(() -> durable == KEYS);
-        shard.drain();
+        shard.runUntil(() -> durableCount == KEYS);
+        shard.requestFlush();
 
-        shard.runUntil(() -> stored() == storedAfter(1));
+        shard.runUntil(() -> flushedRecords() == recordsAfterChunks(1));
 
-        assertThat(shard.disk().table(ShardTable.TOMBSTONES)).hasSize(storedAfter(1));
+        assertThat(shard.disk().table(ShardTable.TOMBSTONES)).hasSize(recordsAfterChunks(1));
     }
 
     private void updateHints(Function<Key, Update> update) {
-        durable = 0;
+        durableCount = 0;
         for (int i = 0; i < KEYS; i++) {
             Key key = EngineProbe.key("k" + i);
             shard.engine()
                     .update(
                             new Slot.Hint(new NodeId("n2"), key),
                             update.apply(key),
-                            _ -> durable++);
+                            _ -> durableCount++);
         }
-        shard.runUntil(() -> durable == KEYS);
-        shard.drain();
+        shard.runUntil(() -> durableCount == KEYS);
+        shard.requestFlush();
     }
 
-    private void keepHints() {
-        updateHints(_ -> new StoreHint(new SharedRecord(HINTED, 3), true));
+    private void storeHints() {
+        updateHints(_ -> new StoreHint(new ReplicatedRecord(HINT_SIBLINGS, 3), true));
     }
 
-    private int rowsOf(ShardTable table) {
+    private int rowCount(ShardTable table) {
         return shard.disk().table(table).size();
     }
 
     @Test
-    void hintsReachTheTablesInPiecesAndNeverBeforeTheirOrder() {
-        keepHints();
+    void hintsAreFlushedInChunksAfterTheirOrderIndexRows() {
+        storeHints();
 
-        shard.runUntil(() -> rowsOf(ShardTable.HINTS) > 0);
+        shard.runUntil(() -> rowCount(ShardTable.HINTS) > 0);
 
-        assertThat(rowsOf(ShardTable.HINT_ORDER)).isEqualTo(KEYS);
-        assertThat(rowsOf(ShardTable.HINTS)).isLessThanOrEqualTo(Flusher.PIECE_ROWS);
+        assertThat(rowCount(ShardTable.HINT_ORDER)).isEqualTo(KEYS);
+        assertThat(rowCount(ShardTable.HINTS)).isLessThanOrEqualTo(Flusher.PACED_CHUNK_ROWS);
     }
 
     @Test
-    void hintsAndCellsCountTowardsTheRowsOfABatch() {
-        putCell(EngineProbe.key("k"), "v");
+    void hintsAndRegistersCountTowardsTheRowLimit() {
+        putRegister(EngineProbe.key("k"), "v");
         Slot hint = new Slot.Hint(new NodeId("n2"), EngineProbe.key("k"));
         shard.engine()
-                .update(hint, new StoreHint(new SharedRecord(HINTED, 3), true), _ -> durable++);
-        shard.runUntil(() -> durable == 1);
+                .update(
+                        hint,
+                        new StoreHint(new ReplicatedRecord(HINT_SIBLINGS, 3), true),
+                        _ -> durableCount++);
+        shard.runUntil(() -> durableCount == 1);
 
-        assertThat(((Engine) shard.engine()).layers().activeRows()).isEqualTo(2);
+        assertThat(((Engine) shard.engine()).buffers().activeRows()).isEqualTo(2);
     }
 
     @Test
-    void noDamagedHintLeavesTheTablesBeforeAComparisonIsOwedForIt() {
-        keepHints();
+    void pendingRepairIsFlushedBeforeItsCorruptHintIsRemoved() {
+        storeHints();
         shard.restart();
         for (int i = 0; i < KEYS; i++) {
-            shard.damageHint(new NodeId("n2"), EngineProbe.key("k" + i));
+            shard.corruptHint(new NodeId("n2"), EngineProbe.key("k" + i));
         }
         updateHints(key ->
                 new RemoveDeliveredHint(
-                        new ExpectedVersion(key, VersionDigest.of(key, HINTED, 3))));
+                        new ExpectedVersion(key, VersionDigest.of(key, HINT_SIBLINGS, 3))));
 
-        shard.runUntil(() -> rowsOf(ShardTable.HINTS) < KEYS);
+        shard.runUntil(() -> rowCount(ShardTable.HINTS) < KEYS);
 
-        assertThat(rowsOf(ShardTable.HINTS)).isPositive();
-        assertThat(rowsOf(ShardTable.OWED)).isPositive();
+        assertThat(rowCount(ShardTable.HINTS)).isPositive();
+        assertThat(rowCount(ShardTable.PENDING_REPAIRS)).isPositive();
     }
 
     @Test
-    void hintsLeaveTheTablesInPiecesAndNeverAfterTheirOrder() {
-        keepHints();
+    void hintsAreRemovedInChunksBeforeTheirOrderIndexRows() {
+        storeHints();
         shard.restart();
         updateHints(key ->
                 new RemoveDeliveredHint(
-                        new ExpectedVersion(key, VersionDigest.of(key, HINTED, 3))));
+                        new ExpectedVersion(key, VersionDigest.of(key, HINT_SIBLINGS, 3))));
 
-        shard.runUntil(() -> rowsOf(ShardTable.HINT_ORDER) < KEYS);
+        shard.runUntil(() -> rowCount(ShardTable.HINT_ORDER) < KEYS);
 
-        assertThat(rowsOf(ShardTable.HINTS)).isZero();
-        assertThat(rowsOf(ShardTable.HINT_ORDER)).isGreaterThanOrEqualTo(KEYS - Flusher.PIECE_ROWS);
+        assertThat(rowCount(ShardTable.HINTS)).isZero();
+        assertThat(rowCount(ShardTable.HINT_ORDER))
+                .isGreaterThanOrEqualTo(KEYS - Flusher.PACED_CHUNK_ROWS);
     }
 
     @Test
-    void noNumberOfAHintIsGivenAgainWhereTheLogIsLostAndAPieceIsNot() throws IOException {
-        keepHints();
-        shard.runUntil(() -> rowsOf(ShardTable.HINTS) > 0);
+    void hintOrderNumbersAreNotReusedWhenTheLogIsLostDuringAFlush() throws IOException {
+        storeHints();
+        shard.runUntil(() -> rowCount(ShardTable.HINTS) > 0);
         byte[] lastRow = shard.disk().table(ShardTable.HINT_ORDER).lastKey();
-        long greatest = ByteBuffer.wrap(lastRow).getLong(lastRow.length - Long.BYTES);
+        long highestOrder = ByteBuffer.wrap(lastRow).getLong(lastRow.length - Long.BYTES);
 
-        assertThat(recoveredWithoutLog().sequence()).isGreaterThanOrEqualTo(greatest);
+        assertThat(recoveredWithoutLog().sequence()).isGreaterThanOrEqualTo(highestOrder);
     }
 }

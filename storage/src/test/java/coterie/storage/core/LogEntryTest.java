@@ -23,7 +23,7 @@ final class LogEntryTest {
             new ShardState(0x0123_4567_89AB_CDEFL, 258, false, 0x0304, true, 7);
 
     /** A record put, with its listing key; another one removed, with its listing key. */
-    private static final String FORMAT_1 = "01" + "0027" + hex(STATE.encode());
+    private static final String FORMAT_1_HEADER = "01" + "0027" + hex(STATE.encode());
 
     private static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
@@ -37,7 +37,7 @@ final class LogEntryTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String row(int table, String key, String valueHex) {
+    private static String rowHex(int table, String key, String valueHex) {
         return String.format(
                 Locale.ROOT,
                 "%02x%04x%s%08x%s",
@@ -48,17 +48,17 @@ final class LogEntryTest {
                 valueHex);
     }
 
-    private static String removed(int table, String key) {
+    private static String removedRowHex(int table, String key) {
         return String.format(
                 Locale.ROOT, "%02x%04x%sffffffff", table, key.length(), hex(bytes(key)));
     }
 
-    private static List<String> rows(String hex) throws MalformedException {
+    private static List<String> decodeRows(String hex) throws MalformedException {
         List<String> rows = new ArrayList<>();
         ShardState state =
                 LogEntry.decode(
                         ByteBuffer.wrap(HexFormat.of().parseHex(hex)),
-                        (_, delta) -> delta.outline(),
+                        (_, delta) -> delta.partialSiblings(),
                         (table, key, value) ->
                                 rows.add(
                                         table.number()
@@ -71,17 +71,17 @@ final class LogEntryTest {
     }
 
     @Test
-    void format1IsReadAsItIs() throws MalformedException {
+    void decodesFormat1() throws MalformedException {
         assertThat(
-                        rows(
-                                FORMAT_1
-                                        + row(1, "listed", "")
-                                        + row(0, "key", "a1b2")
-                                        + removed(0, "gone")
-                                        + row(4, "stone", "00")
-                                        + removed(5, "owed")
-                                        + row(8, "cell", "01")
-                                        + row(9, "listed", "")))
+                        decodeRows(
+                                FORMAT_1_HEADER
+                                        + rowHex(1, "listed", "")
+                                        + rowHex(0, "key", "a1b2")
+                                        + removedRowHex(0, "gone")
+                                        + rowHex(4, "stone", "00")
+                                        + removedRowHex(5, "owed")
+                                        + rowHex(8, "cell", "01")
+                                        + rowHex(9, "listed", "")))
                 .containsExactly(
                         "1 listed ",
                         "0 key a1b2",
@@ -93,31 +93,32 @@ final class LogEntryTest {
     }
 
     @Test
-    void whatIsWrittenIsFormat1() {
+    void encodesFormat1() {
         WriteBatch group = new WriteBatch();
         group.put(EngineProbe.key("k"), bytes("key"), null, RecordLookup.Missing.MISSING);
-        group.list(bytes("listed"), false);
+        group.setListed(bytes("listed"), false);
         Output out = new Output();
         out.zeros(3);
         assertThat(hex(LogEntry.encode(out, group, STATE, _ -> false)))
-                .isEqualTo(FORMAT_1 + removed(1, "listed") + removed(0, "key"));
+                .isEqualTo(FORMAT_1_HEADER + removedRowHex(1, "listed") + removedRowHex(0, "key"));
     }
 
     @Test
-    void whateverIsCutShortOrUnknownIsRejected() throws MalformedException {
-        String whole = FORMAT_1 + row(0, "key", "a1b2");
-        assertThat(rows(whole)).hasSize(1);
-        for (int length = 0; length < whole.length(); length += 2) {
-            String cut = whole.substring(0, length);
-            if (length != FORMAT_1.length()) {
-                assertThatThrownBy(() -> rows(cut)).isInstanceOf(MalformedException.class);
+    void truncatedEntriesAndUnknownTablesOrFormatsAreRejected() throws MalformedException {
+        String complete = FORMAT_1_HEADER + rowHex(0, "key", "a1b2");
+        assertThat(decodeRows(complete)).hasSize(1);
+        for (int length = 0; length < complete.length(); length += 2) {
+            String truncated = complete.substring(0, length);
+            if (length != FORMAT_1_HEADER.length()) {
+                assertThatThrownBy(() -> decodeRows(truncated))
+                        .isInstanceOf(MalformedException.class);
             }
         }
         for (int unknown : new int[] {6, 7, 13, 255}) {
-            assertThatThrownBy(() -> rows(FORMAT_1 + row(unknown, "key", "00")))
+            assertThatThrownBy(() -> decodeRows(FORMAT_1_HEADER + rowHex(unknown, "key", "00")))
                     .isInstanceOf(MalformedException.class);
         }
-        assertThatThrownBy(() -> rows("02" + whole.substring(2)))
+        assertThatThrownBy(() -> decodeRows("02" + complete.substring(2)))
                 .isInstanceOf(MalformedException.class);
     }
 }

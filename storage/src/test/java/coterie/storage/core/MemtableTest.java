@@ -32,12 +32,12 @@ import org.junit.jupiter.api.Test;
 final class MemtableTest {
 
     private static final int KEYS = 256;
-    private static final String START = "pphhhhhhhh";
+    private static final String PARTITION_AND_HASH_PREFIX = "pphhhhhhhh";
     private static final int STEPS = 600;
     private static final ShardState STATE = new ShardState(1, 1, false, 1, false, 1);
 
     /** Notes what a batch stores. */
-    private static final class Stored implements SortedTables.Transaction {
+    private static final class RecordingTransaction implements SortedTables.Transaction {
         private final List<String> rows = new ArrayList<>();
         private final Map<String, ByteBuffer> records = new TreeMap<>();
 
@@ -65,48 +65,48 @@ final class MemtableTest {
     }
 
     @Test
-    void pointReadsAndWalksSeeTheSameBeforeAndAfterASync() {
+    void pointReadsAndScansMatchTheModelBeforeAndAfterASync() {
         Property.forAll(
                 20,
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    WriteBuffers layers = new WriteBuffers(true, 0, new KeyedHash(seed));
+                    WriteBuffers buffers = new WriteBuffers(true, 0, new KeyedHash(seed));
                     Map<String, @Nullable StoredRecord> model = new TreeMap<>();
                     for (int step = 0; step < STEPS; step++) {
                         String key = "k" + random.nextInt(KEYS);
                         StoredRecord record = random.nextInt(4) == 0 ? null : record(random);
-                        put(layers, key, record);
+                        put(buffers, key, record);
                         model.put(key, record);
                         if (random.nextInt(10) == 0) {
-                            sync(layers);
+                            sync(buffers);
                         }
                         if (random.nextInt(20) == 0) {
-                            check(layers, model);
+                            check(buffers, model);
                         }
                     }
-                    check(layers, model);
+                    check(buffers, model);
                 });
     }
 
     @Test
-    void aKeyIsListedBeforeItsRecordIsStoredAndUntilItHasGoneWhereverAPieceEnds() {
-        WriteBuffers layers = new WriteBuffers(false, 0, new KeyedHash(1));
+    void everyFlushedRecordHasItsListingRowAtAnyChunkBoundary() {
+        WriteBuffers buffers = new WriteBuffers(false, 0, new KeyedHash(1));
         StoredRecord record = record(new SplittableRandom(1));
-        put(layers, "c", record);
-        put(layers, "b", record);
-        sync(layers);
-        put(layers, "b", null);
-        put(layers, "a", record);
-        sync(layers);
-        Memtable.Batch batch = layers.freeze().batch();
+        put(buffers, "c", record);
+        put(buffers, "b", record);
+        sync(buffers);
+        put(buffers, "b", null);
+        put(buffers, "a", record);
+        sync(buffers);
+        Memtable.Batch batch = buffers.freeze().batch();
 
         for (int end = 0; end <= batch.size(); end++) {
-            Stored stored = new Stored();
-            batch.store(0, end, stored);
-            assertThat(stored.rows.contains("-b")).isEqualTo(stored.rows.contains("-lb"));
-            batch.store(end, batch.size(), stored);
-            assertThat(stored.rows).containsExactly("+la", "+lc", "+a", "-lb", "-b", "+c");
+            RecordingTransaction transaction = new RecordingTransaction();
+            batch.store(0, end, transaction);
+            assertThat(transaction.rows.contains("-b")).isEqualTo(transaction.rows.contains("-lb"));
+            batch.store(end, batch.size(), transaction);
+            assertThat(transaction.rows).containsExactly("+la", "+lc", "+a", "-lb", "-b", "+c");
         }
     }
 
@@ -117,37 +117,44 @@ final class MemtableTest {
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    WriteBuffers layers = new WriteBuffers(false, 0, new KeyedHash(seed));
+                    WriteBuffers buffers = new WriteBuffers(false, 0, new KeyedHash(seed));
                     Map<String, @Nullable StoredRecord> model = new TreeMap<>();
                     for (int step = 1; step <= 100; step++) {
                         String key = "k" + random.nextInt(3);
                         StoredRecord record =
-                                random.nextInt(15) == 0 ? null : next(model.get(key), step, random);
-                        put(layers, key, record);
+                                random.nextInt(15) == 0
+                                        ? null
+                                        : nextVersion(model.get(key), step, random);
+                        put(buffers, key, record);
                         model.put(key, record);
-                        layers.seal(
+                        buffers.onSynced(
                                 LogEntry.encode(
-                                        new Output(), layers.unsynced(), STATE, layers::isActive),
+                                        new Output(),
+                                        buffers.unsyncedBatch(),
+                                        STATE,
+                                        buffers::hasActiveRecord),
                                 () -> {});
-                        check(layers, model);
-                        assertThat(layers.activeBytes())
+                        check(buffers, model);
+                        assertThat(buffers.activeBytes())
                                 .isGreaterThan(record == null ? 0 : record.siblings().sizeBytes());
                     }
-                    Memtable frozen = layers.freeze();
-                    Stored stored = new Stored();
-                    frozen.batch().store(0, frozen.batch().size(), stored);
-                    for (Map.Entry<String, @Nullable StoredRecord> one : model.entrySet()) {
-                        ByteBuffer row = stored.records.get(one.getKey());
-                        assertThat(frozen.row(ShardTable.RECORDS, bytes(one.getKey())).buffer())
+                    Memtable frozen = buffers.freeze();
+                    RecordingTransaction transaction = new RecordingTransaction();
+                    frozen.batch().store(0, frozen.batch().size(), transaction);
+                    for (Map.Entry<String, @Nullable StoredRecord> entry : model.entrySet()) {
+                        ByteBuffer row = transaction.records.get(entry.getKey());
+                        assertThat(
+                                        frozen.row(ShardTable.RECORDS, recordKey(entry.getKey()))
+                                                .buffer())
                                 .isEqualTo(row);
                         assertThat(row == null ? null : RecordCodec.decode(row))
-                                .isEqualTo(one.getValue());
+                                .isEqualTo(entry.getValue());
                     }
                 });
     }
 
     /** Usually adds a sibling, and sometimes replaces all. */
-    private static StoredRecord next(
+    private static StoredRecord nextVersion(
             @Nullable StoredRecord record, int step, SplittableRandom random) {
         Siblings before = record == null ? Siblings.NONE : record.siblings();
         Sibling added =
@@ -164,62 +171,67 @@ final class MemtableTest {
     }
 
     @Test
-    void aPieceEndsSoonerAmongLargeRows() {
+    void chunkHasFewerRowsWhenRowsAreLarge() {
         Memtable memtable = new Memtable(new KeyedHash(1));
         for (int i = 0; i < 100; i++) {
-            memtable.put(ShardTable.CELLS, bytes("small" + i), ByteBuffer.allocate(0));
+            memtable.put(ShardTable.REGISTERS, recordKey("small" + i), ByteBuffer.allocate(0));
             memtable.put(
                     ShardTable.HINTS,
-                    bytes("large" + i),
+                    recordKey("large" + i),
                     ByteBuffer.allocate(9 * Flusher.PAGE_BYTES));
         }
         Memtable.Batch batch = memtable.batch();
 
-        assertThat(batch.endWithin(0, 20 * Flusher.PAGE_BYTES)).isEqualTo(20);
-        assertThat(batch.endWithin(90, 20 * Flusher.PAGE_BYTES)).isEqualTo(101);
-        assertThat(batch.endWithin(150, 20 * Flusher.PAGE_BYTES)).isEqualTo(152);
-        assertThat(batch.endWithin(199, 20 * Flusher.PAGE_BYTES)).isEqualTo(200);
+        assertThat(batch.chunkEnd(0, 20 * Flusher.PAGE_BYTES)).isEqualTo(20);
+        assertThat(batch.chunkEnd(90, 20 * Flusher.PAGE_BYTES)).isEqualTo(101);
+        assertThat(batch.chunkEnd(150, 20 * Flusher.PAGE_BYTES)).isEqualTo(152);
+        assertThat(batch.chunkEnd(199, 20 * Flusher.PAGE_BYTES)).isEqualTo(200);
     }
 
-    static void put(WriteBuffers layers, String key, @Nullable StoredRecord record) {
-        RecordLookup above = layers.synced().under(layers.unsynced()).get(bytes(key));
-        RecordLookup held = above == null ? RecordLookup.Missing.MISSING : above;
-        layers.apply(() -> {
-            layers.unsynced().list(KeyCodec.listingKeyOf(bytes(key)), record != null);
-            layers.unsynced().put(Key.of("b", bytes(key)), bytes(key), record, held);
+    static void put(WriteBuffers buffers, String key, @Nullable StoredRecord record) {
+        RecordLookup buffered =
+                buffers.syncedOverlays().withTop(buffers.unsyncedBatch()).get(recordKey(key));
+        RecordLookup current = buffered == null ? RecordLookup.Missing.MISSING : buffered;
+        buffers.apply(() -> {
+            buffers.unsyncedBatch()
+                    .setListed(KeyCodec.listingKeyOf(recordKey(key)), record != null);
+            buffers.unsyncedBatch()
+                    .put(Key.of("b", recordKey(key)), recordKey(key), record, current);
         });
     }
 
-    static void sync(WriteBuffers layers) {
-        layers.seal(LogEntry.encode(new Output(), layers.unsynced(), STATE, _ -> false), () -> {});
+    static void sync(WriteBuffers buffers) {
+        buffers.onSynced(
+                LogEntry.encode(new Output(), buffers.unsyncedBatch(), STATE, _ -> false),
+                () -> {});
     }
 
-    private static void check(WriteBuffers layers, Map<String, @Nullable StoredRecord> model) {
-        OverlayStack above = layers.visible();
-        List<String> walked = new ArrayList<>();
-        above.keys(ShardTable.RECORDS, bytes("k"), false)
-                .forEachRemaining(key -> walked.add(text(key)));
-        assertThat(walked).containsExactlyElementsOf(model.keySet());
+    private static void check(WriteBuffers buffers, Map<String, @Nullable StoredRecord> model) {
+        OverlayStack overlays = buffers.visibleOverlays();
+        List<String> scannedKeys = new ArrayList<>();
+        overlays.keys(ShardTable.RECORDS, recordKey("k"), false)
+                .forEachRemaining(key -> scannedKeys.add(text(key)));
+        assertThat(scannedKeys).containsExactlyElementsOf(model.keySet());
         int live = 0;
-        for (Map.Entry<String, @Nullable StoredRecord> one : model.entrySet()) {
-            StoredRecord record = one.getValue();
+        for (Map.Entry<String, @Nullable StoredRecord> entry : model.entrySet()) {
+            StoredRecord record = entry.getValue();
             RecordLookup expected =
                     record == null ? RecordLookup.Missing.MISSING : new RecordLookup.Found(record);
-            assertThat(above.get(bytes(one.getKey()))).isEqualTo(expected);
-            assertThat(isThere(above.row(ShardTable.RECORDS, bytes(one.getKey()))))
+            assertThat(overlays.get(recordKey(entry.getKey()))).isEqualTo(expected);
+            assertThat(exists(overlays.row(ShardTable.RECORDS, recordKey(entry.getKey()))))
                     .isEqualTo(
-                            isThere(
-                                    above.row(
+                            exists(
+                                    overlays.row(
                                             ShardTable.LISTING,
-                                            KeyCodec.listingKeyOf(bytes(one.getKey())))))
+                                            KeyCodec.listingKeyOf(recordKey(entry.getKey())))))
                     .isEqualTo(record != null);
             live += record == null ? 0 : 1;
         }
-        assertThat(layers.records()).isEqualTo(live);
-        assertThat(above.get(bytes("neither"))).isNull();
+        assertThat(buffers.recordCount()).isEqualTo(live);
+        assertThat(overlays.get(recordKey("neither"))).isNull();
     }
 
-    private static boolean isThere(@Nullable Row row) {
+    private static boolean exists(@Nullable Row row) {
         return row != null && row.value() != null;
     }
 
@@ -230,11 +242,12 @@ final class MemtableTest {
     /**
      * As a record's key, but with one hash for all, so that they stand in the order of the texts.
      */
-    private static byte[] bytes(String text) {
-        return (START + text).getBytes(StandardCharsets.US_ASCII);
+    private static byte[] recordKey(String text) {
+        return (PARTITION_AND_HASH_PREFIX + text).getBytes(StandardCharsets.US_ASCII);
     }
 
     private static String text(byte[] bytes) {
-        return new String(bytes, StandardCharsets.US_ASCII).substring(START.length());
+        return new String(bytes, StandardCharsets.US_ASCII)
+                .substring(PARTITION_AND_HASH_PREFIX.length());
     }
 }

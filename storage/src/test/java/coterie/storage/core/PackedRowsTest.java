@@ -29,21 +29,21 @@ final class PackedRowsTest {
     private static final HexFormat HEX = HexFormat.of();
 
     /** Keys of these are each other's prefixes, and differ in their signs and past eight bytes. */
-    private static final byte[] DIGITS = {0, 0, 0, 1, -1};
+    private static final byte[] KEY_ALPHABET = {0, 0, 0, 1, -1};
 
     private final PackedRows rows = new PackedRows(new RowArena(), new KeyedHash(1));
 
     @Test
-    void pointReadsAndWalksShowEachKeysLastValueInTheUnsignedOrderOfTheKeys() {
+    void pointReadsAndScansMatchASortedMap() {
         Property.forAll(
                 10,
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    RowArena pack = new RowArena();
-                    PackedRows packed = new PackedRows(pack, new KeyedHash(seed));
+                    RowArena arena = new RowArena();
+                    PackedRows packed = new PackedRows(arena, new KeyedHash(seed));
                     NavigableMap<String, Row> model = new TreeMap<>();
-                    while (model.size() < 3 * KeyOrder.MAX_RECENT) {
+                    while (model.size() < 3 * SortedKeyIndex.MAX_SHORT_RUN_ROWS) {
                         byte[] key = key(random);
                         Row row = random.nextInt(5) == 0 ? Row.REMOVED : row(random);
                         assertSame(
@@ -51,15 +51,15 @@ final class PackedRowsTest {
                         packed.put(key, row.buffer());
                         if (random.nextInt(200) == 0) {
                             byte[] from = key(random);
-                            assertThat(walked(packed, from))
+                            assertThat(scanKeys(packed, from))
                                     .isEqualTo(
                                             List.copyOf(
                                                     model.tailMap(HEX.formatHex(from)).keySet()));
                         }
                     }
                     assertThat(
-                                    Arrays.stream(packed.order().rows())
-                                            .mapToObj(row -> HEX.formatHex(pack.key(row)))
+                                    Arrays.stream(packed.sortedIndex().rows())
+                                            .mapToObj(row -> HEX.formatHex(arena.key(row)))
                                             .toList())
                             .isEqualTo(List.copyOf(model.keySet()));
                     model.forEach((key, row) ->
@@ -74,9 +74,9 @@ final class PackedRowsTest {
         }
     }
 
-    private static List<String> walked(PackedRows packed, byte[] from) {
+    private static List<String> scanKeys(PackedRows packed, byte[] from) {
         List<String> keys = new ArrayList<>();
-        new MergingIterator(packed.order().keys(from, false), false)
+        new MergingIterator(packed.sortedIndex().keys(from, false), false)
                 .forEachRemaining(key -> keys.add(HEX.formatHex(key)));
         return keys;
     }
@@ -84,51 +84,53 @@ final class PackedRowsTest {
     private static byte[] key(SplittableRandom random) {
         byte[] key = new byte[random.nextInt(14)];
         for (int i = 0; i < key.length; i++) {
-            key[i] = DIGITS[random.nextInt(DIGITS.length)];
+            key[i] = KEY_ALPHABET[random.nextInt(KEY_ALPHABET.length)];
         }
         return key;
     }
 
     private static Row row(SplittableRandom random) {
-        byte[] value = new byte[random.nextInt(4 * RowArena.SPARE_BYTES)];
+        byte[] value = new byte[random.nextInt(4 * RowArena.VALUE_HEADROOM_BYTES)];
         random.nextBytes(value);
         return new Row(value);
     }
 
     @Test
-    void aValueTakesTheRoomOfTheOneBeforeJustIfItFits() {
+    void valueIsOverwrittenInPlaceOnlyIfItFits() {
         byte[] key = {1};
 
         assertThat(rows.put(key, ByteBuffer.allocate(100))).isFalse();
         assertThat(rows.put(key, ByteBuffer.allocate(1))).isTrue();
         assertThat(rows.put(key, null)).isTrue();
-        assertThat(rows.put(key, ByteBuffer.allocate(100 + RowArena.SPARE_BYTES))).isTrue();
-        assertThat(rows.put(key, ByteBuffer.allocate(101 + RowArena.SPARE_BYTES))).isFalse();
+        assertThat(rows.put(key, ByteBuffer.allocate(100 + RowArena.VALUE_HEADROOM_BYTES)))
+                .isTrue();
+        assertThat(rows.put(key, ByteBuffer.allocate(101 + RowArena.VALUE_HEADROOM_BYTES)))
+                .isFalse();
         assertThat(rows.size()).isOne();
     }
 
     @Test
-    void twoKeysOfOneHashAreToldApart() {
+    void keysWithTheSameHashStayDistinct() {
         KeyedHash hash = new KeyedHash(1);
         NavigableMap<Integer, Integer> byHash = new TreeMap<>();
         int later = -1;
         Integer earlier = null;
         while (earlier == null) {
             later++;
-            earlier = byHash.put(hash.of(number(later)), later);
+            earlier = byHash.put(hash.of(numberBytes(later)), later);
         }
 
-        rows.put(number(earlier), ByteBuffer.wrap(number(earlier)));
-        assertThat(rows.get(number(later), Row::copyOf)).isNull();
-        rows.put(number(later), ByteBuffer.wrap(number(later)));
+        rows.put(numberBytes(earlier), ByteBuffer.wrap(numberBytes(earlier)));
+        assertThat(rows.get(numberBytes(later), Row::copyOf)).isNull();
+        rows.put(numberBytes(later), ByteBuffer.wrap(numberBytes(later)));
 
-        assertThat(value(number(earlier))).isEqualTo(number(earlier));
-        assertThat(value(number(later))).isEqualTo(number(later));
+        assertThat(value(numberBytes(earlier))).isEqualTo(numberBytes(earlier));
+        assertThat(value(numberBytes(later))).isEqualTo(numberBytes(later));
     }
 
     @Test
-    void keysThatCountUpOrAreMadeToHashAlikeSpreadOverTheSlots() {
-        IntFunction<byte[]> alike =
+    void sequentialAndAdversarialKeysSpreadEvenlyOverTheSlots() {
+        IntFunction<byte[]> collidingStrings =
                 bits ->
                         Integer.toBinaryString(1 << 12 | bits)
                                 .replace("0", "Aa")
@@ -139,7 +141,8 @@ final class PackedRowsTest {
                 Gen.longs(),
                 seed -> {
                     KeyedHash hash = new KeyedHash(seed);
-                    for (IntFunction<byte[]> keys : List.of(alike, PackedRowsTest::number)) {
+                    for (IntFunction<byte[]> keys :
+                            List.of(collidingStrings, PackedRowsTest::numberBytes)) {
                         // By chance 63 % of the slots are met.
                         assertThat(
                                         IntStream.range(0, 4096)
@@ -151,7 +154,7 @@ final class PackedRowsTest {
                 });
     }
 
-    private static byte[] number(int number) {
+    private static byte[] numberBytes(int number) {
         return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
     }
 
@@ -166,29 +169,29 @@ final class PackedRowsTest {
     }
 
     @Test
-    void aReaderSeesOneValueOrTheNextAndNoMixtureWhileTheTableGrows()
+    void concurrentReaderNeverSeesATornValueWhileTheTableGrows()
             throws ExecutionException, InterruptedException {
         List<ByteBuffer> values =
                 List.of(ByteBuffer.wrap(filled(4_000, 1)), ByteBuffer.wrap(filled(3_000, 2)));
-        byte[] hot = {1};
-        rows.put(hot, values.getFirst());
-        FutureTask<Boolean> writing =
+        byte[] hotKey = {1};
+        rows.put(hotKey, values.getFirst());
+        FutureTask<Boolean> writerTask =
                 new FutureTask<>(() ->
                         IntStream.range(0, REPLACEMENTS)
                                 .allMatch(i ->
-                                        rows.put(hot, values.get(i % 2))
-                                                && !rows.put(number(i), null)));
-        Thread.ofPlatform().start(writing);
+                                        rows.put(hotKey, values.get(i % 2))
+                                                && !rows.put(numberBytes(i), null)));
+        Thread.ofPlatform().start(writerTask);
 
-        for (int reads = 1; !writing.isDone(); reads++) {
-            assertThat(values.contains(ByteBuffer.wrap(Objects.requireNonNull(value(hot)))))
+        for (int reads = 1; !writerTask.isDone(); reads++) {
+            assertThat(values.contains(ByteBuffer.wrap(Objects.requireNonNull(value(hotKey)))))
                     .isTrue();
             if (reads % 1_000 == 0) {
                 int before = rows.size();
-                assertThat(rows.order().size()).isBetween(before, rows.size());
+                assertThat(rows.sortedIndex().size()).isBetween(before, rows.size());
             }
         }
-        assertThat(writing.get()).isTrue();
-        assertThat(walked(rows, new byte[0])).hasSize(REPLACEMENTS + 1).isSorted();
+        assertThat(writerTask.get()).isTrue();
+        assertThat(scanKeys(rows, new byte[0])).hasSize(REPLACEMENTS + 1).isSorted();
     }
 }

@@ -23,38 +23,38 @@ final class RowArenaTest {
     private static final int MIB = 1 << 20;
     private static final byte[] KEY = {1, 2, 3};
 
-    private final RowArena pack = new RowArena();
+    private final RowArena arena = new RowArena();
 
     /** Adds a row, and returns the array in which it has come to lie. */
-    private byte[] chunkOfNew(int valueBytes) {
-        return Objects.requireNonNull(pack.value(pack.add(KEY, ByteBuffer.allocate(valueBytes))))
+    private byte[] addRowAndGetChunk(int valueBytes) {
+        return Objects.requireNonNull(arena.value(arena.add(KEY, ByteBuffer.allocate(valueBytes))))
                 .array();
     }
 
     @Test
-    void keepsACopyOfWhateverIsAddedOfWhateverLength() {
+    void storesACopyOfValuesOfAnyLength() {
         Random random = new Random(1);
         List<byte[]> added = new ArrayList<>();
-        List<Long> kept = new ArrayList<>();
+        List<Long> addresses = new ArrayList<>();
         for (int length : new int[] {0, 1, 16_000, 17_000, MIB, 2 * MIB, 3 * MIB, 7, 70_000}) {
             byte[] bytes = new byte[length + 9];
             random.nextBytes(bytes);
             added.add(Arrays.copyOfRange(bytes, 5, 5 + length));
-            kept.add(pack.add(KEY, ByteBuffer.wrap(bytes, 5, length)));
+            addresses.add(arena.add(KEY, ByteBuffer.wrap(bytes, 5, length)));
             Arrays.fill(bytes, (byte) 0);
         }
-        assertThat(kept).doesNotContain(RowArena.NONE);
-        for (int i = 0; i < kept.size(); i++) {
-            assertThat(pack.key(kept.get(i))).isEqualTo(KEY);
-            assertThat(pack.value(kept.get(i))).isEqualTo(ByteBuffer.wrap(added.get(i)));
+        assertThat(addresses).doesNotContain(RowArena.NONE);
+        for (int i = 0; i < addresses.size(); i++) {
+            assertThat(arena.key(addresses.get(i))).isEqualTo(KEY);
+            assertThat(arena.value(addresses.get(i))).isEqualTo(ByteBuffer.wrap(added.get(i)));
         }
     }
 
     @Test
-    void smallOnesShareArraysThatGrowToTheirBound() {
+    void smallRowsShareChunksThatGrowToTheMaximumSize() {
         SortedSet<Integer> lengths = new TreeSet<>();
         for (int i = 0; i < 40_000; i++) {
-            lengths.add(chunkOfNew(1_000).length);
+            lengths.add(addRowAndGetChunk(1_000).length);
         }
         assertThat(lengths.first()).isEqualTo(64 << 10);
         assertThat(lengths.last()).isEqualTo(RowArena.MAX_CHUNK_BYTES);
@@ -62,21 +62,22 @@ final class RowArenaTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1_000, 16_384, 300_000, 1_500_000})
-    void theArraysTakeLittleMoreThanWhatTheyHold(int length) {
+    void unusedChunkSpaceIsBounded(int length) {
         Set<byte[]> arrays = Collections.newSetFromMap(new IdentityHashMap<>());
         long allocated = 0;
-        while (pack.bytes() < 32 * MIB) {
-            byte[] chunk = chunkOfNew(length);
+        while (arena.bytes() < 32 * MIB) {
+            byte[] chunk = addRowAndGetChunk(length);
             allocated += arrays.add(chunk) ? chunk.length : 0;
-            assertThat(allocated).isBetween(pack.bytes(), pack.bytes() * 3 / 2 + (64 << 10));
+            assertThat(allocated).isBetween(arena.bytes(), arena.bytes() * 3 / 2 + (64 << 10));
         }
     }
 
     @Test
-    void aValueThatWouldHarmTheNextRowIsRejected() {
-        long row = pack.add(KEY, ByteBuffer.allocate(1));
+    void replacementLargerThanTheRowsCapacityIsRejected() {
+        long row = arena.add(KEY, ByteBuffer.allocate(1));
 
-        assertThatThrownBy(() -> pack.replace(row, ByteBuffer.allocate(2 + RowArena.SPARE_BYTES)))
+        assertThatThrownBy(() ->
+                        arena.replace(row, ByteBuffer.allocate(2 + RowArena.VALUE_HEADROOM_BYTES)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -42,25 +42,25 @@ final class ShardStateTest {
     }
 
     @Test
-    void format3StaysAsItIs() throws MalformedException {
+    void format3MatchesGoldenBytes() throws MalformedException {
         assertThat(HexFormat.of().formatHex(STATE.encode())).isEqualTo(FORMAT_3);
         assertThat(decode(FORMAT_3)).isEqualTo(STATE);
     }
 
     @Test
-    void format2IsReadAsAShardWithoutALog() throws MalformedException {
+    void format2DecodesWithRunIdZero() throws MalformedException {
         assertThat(decode(FORMAT_2))
                 .isEqualTo(new ShardState(0x0123_4567_89AB_CDEFL, 258, true, 0x0304, true, 0));
     }
 
     @Test
-    void format1IsReadAsAShardThatHeldSomethingAndCountedNoCommits() throws MalformedException {
+    void format1DecodesWithCommitNumberZeroAndNoDataLossFlag() throws MalformedException {
         assertThat(decode(FORMAT_1))
                 .isEqualTo(new ShardState(0x0123_4567_89AB_CDEFL, 258, true, 0, false, 0));
     }
 
     @Test
-    void whateverIsDamagedOrNewerIsRejected() {
+    void everyBitFlipIsDetected() {
         byte[] bytes = STATE.encode();
         for (int bit = 0; bit < bytes.length * Byte.SIZE; bit++) {
             byte[] altered = bytes.clone();

@@ -15,7 +15,7 @@ import coterie.storage.RecordLookup;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.core.UpdateQueue.Offer;
+import coterie.storage.core.UpdateQueue.OfferResult;
 import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
@@ -38,11 +38,11 @@ final class ShardTreesTest {
     private static final Key KEY = EngineProbe.key("k");
     private static final PartitionId PARTITION = PARTITIONER.of(KEY);
 
-    private SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.WIDE);
+    private SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.GENEROUS);
 
     private TreeView root() {
         List<TreeView> views = new ArrayList<>();
-        shard.engine().tree(TreeQuery.root(PARTITION, 1), views::add);
+        shard.engine().readTreeNode(TreeQuery.root(PARTITION, 1), views::add);
         shard.runUntil(() -> !views.isEmpty());
         return views.getFirst();
     }
@@ -59,50 +59,49 @@ final class ShardTreesTest {
         assertThat(outcomes.getFirst()).isInstanceOf(UpdateOutcome.Durable.class);
     }
 
-    private VersionDigest stored() {
-        List<RecordLookup> heard = new ArrayList<>();
-        shard.engine().read(KEY, heard::add);
-        StoredRecord record = ((RecordLookup.Found) heard.getFirst()).record();
-        return VersionDigest.of(KEY, record.siblings(), record.copies());
+    private VersionDigest storedDigest() {
+        List<RecordLookup> results = new ArrayList<>();
+        shard.engine().read(KEY, results::add);
+        StoredRecord record = ((RecordLookup.Found) results.getFirst()).record();
+        return VersionDigest.of(KEY, record.siblings(), record.replicaCount());
     }
 
     @Test
-    void inAsyncDurabilityATreeShowsWhatIsCommittedAndNotWhatIsAcknowledged() {
-        shard = new SimulatedHarness(EngineHarness.Bounds.WIDE, Durability.ASYNC);
+    void treeExcludesUnsyncedWritesWithAsyncDurability() {
+        shard = new SimulatedHarness(EngineHarness.Bounds.GENEROUS, Durability.ASYNC);
         write("v");
         write("w");
-        VersionDigest written = stored();
-        assertThat(root().own()).isEqualTo(VersionDigest.NONE);
+        VersionDigest written = storedDigest();
+        assertThat(root().digest()).isEqualTo(VersionDigest.NONE);
         shard.restart();
         assertThat(root().trusted()).isTrue();
-        assertThat(root().own()).isEqualTo(written);
+        assertThat(root().digest()).isEqualTo(written);
     }
 
     @Test
     void storedTreesOfAnotherCommitAreNotTrusted() throws Exception {
         write("v");
-        shard.shut();
-        Tables tables =
-                new Tables(shard.disk().opened(SETTINGS).tables(), System.getLogger("test"));
-        ShardState clean = Objects.requireNonNull(tables.readState());
+        shard.shutDown();
+        Tables tables = new Tables(shard.disk().open(SETTINGS).tables(), System.getLogger("test"));
+        ShardState shutdownState = Objects.requireNonNull(tables.readState());
         assertThat(tables.readTrees()).hasSize(PARTITIONER.partitions());
         tables.commit(
                 _ -> {},
                 new ShardState(
-                        clean.incarnation(),
-                        clean.sequence(),
+                        shutdownState.incarnation(),
+                        shutdownState.sequence(),
                         true,
-                        clean.commits() + 1,
-                        clean.startedEmpty(),
-                        clean.run()));
+                        shutdownState.commitNumber() + 1,
+                        shutdownState.mayHaveLostData(),
+                        shutdownState.runId()));
         shard.start();
         assertThat(root().trusted()).isFalse();
     }
 
     @Test
-    void storedTreesThatAreDamagedAreNotTrusted() {
+    void corruptStoredTreesAreNotTrusted() {
         write("v");
-        shard.shut();
+        shard.shutDown();
         byte[] trees = shard.disk().table(ShardTable.TREES).lastEntry().getValue();
         trees[trees.length - 1] ^= 1;
         trees = shard.disk().table(ShardTable.TREES).firstEntry().getValue();
@@ -112,7 +111,7 @@ final class ShardTreesTest {
     }
 
     @Test
-    void afterACrashAtAnyStepTheTreesAreTrustedAndThoseOfTheRecords() {
+    void treesAreTrustedAndMatchTheRecordsAfterACrashAtAnyStep() {
         Property.forAll(
                 60,
                 Gen.longs(),
@@ -122,42 +121,46 @@ final class ShardTreesTest {
                             random.nextBoolean() ? Durability.SYNC : Durability.ASYNC;
                     shard =
                             new SimulatedHarness(
-                                    EngineHarness.Bounds.WIDE, durability, 16 << 10, seed);
+                                    EngineHarness.Bounds.GENEROUS, durability, 16 << 10, seed);
                     for (int crash = 0; crash < 4; crash++) {
                         writeAndStep(random);
                         shard.crash();
                         assertThat(root().trusted()).isTrue();
-                        assertThat(root().own()).isEqualTo(sumOfTable());
+                        assertThat(root().digest()).isEqualTo(sumOfRecordDigests());
                     }
                 });
     }
 
     @Test
-    void aCheckpointWithoutRoomIsMadeUpForByTheNext() {
+    void nextCheckpointIncludesTheChangesOfAFailedCheckpoint() {
         write("v");
-        shard.disk().limitTransactions(0);
+        shard.disk().setMaxTransactionBytes(0);
         shard.disk().fill(false);
-        shard.drain();
-        shard.runUntil(() -> shard.disk().tooLarge() > 0);
-        shard.disk().limitTransactions(Long.MAX_VALUE);
-        shard.disk().mend();
+        shard.requestFlush();
+        shard.runUntil(() -> shard.disk().oversizedTransactions() > 0);
+        shard.disk().setMaxTransactionBytes(Long.MAX_VALUE);
+        shard.disk().clearFaults();
         flush();
 
-        shard.engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), shard::drain);
-        shard.runUntil(() -> !shard.engine().startedEmpty());
+        shard.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()),
+                        shard::requestFlush);
+        shard.runUntil(() -> !shard.engine().mayHaveLostData());
         flush();
         shard.crash();
 
         assertThat(root().trusted()).isTrue();
-        assertThat(root().own()).isEqualTo(stored());
+        assertThat(root().digest()).isEqualTo(storedDigest());
     }
 
     @Test
-    void aCheckpointThatTheTablesHavePassedIsNotUsed() {
-        NavigableMap<byte[], byte[]> old = new TreeMap<>(shard.disk().table(ShardTable.TREES));
+    void checkpointOlderThanTheTablesIsIgnored() {
+        NavigableMap<byte[], byte[]> oldCheckpoint =
+                new TreeMap<>(shard.disk().table(ShardTable.TREES));
         write("v");
         flush();
-        shard.disk().table(ShardTable.TREES).putAll(old);
+        shard.disk().table(ShardTable.TREES).putAll(oldCheckpoint);
         shard.crash();
 
         assertThat(root().trusted()).isFalse();
@@ -189,54 +192,54 @@ final class ShardTreesTest {
         }
     }
 
-    private VersionDigest sumOfTable() {
+    private VersionDigest sumOfRecordDigests() {
         VersionDigest sum = VersionDigest.NONE;
         for (int i = 0; i < 40; i++) {
             Key key = EngineProbe.key("k" + i);
-            List<RecordLookup> heard = new ArrayList<>();
-            shard.engine().read(key, heard::add);
+            List<RecordLookup> results = new ArrayList<>();
+            shard.engine().read(key, results::add);
             if (PARTITIONER.of(key).equals(PARTITION)
-                    && heard.getFirst() instanceof RecordLookup.Found(StoredRecord record)) {
-                sum = sum.plus(VersionDigest.of(key, record.siblings(), record.copies()));
+                    && results.getFirst() instanceof RecordLookup.Found(StoredRecord record)) {
+                sum = sum.plus(VersionDigest.of(key, record.siblings(), record.replicaCount()));
             }
         }
         return sum;
     }
 
     @Test
-    void noMoreRequestsWaitThanTheirBound() {
+    void treeRequestsBeyondTheQueueLimitAreRejected() {
         UpdateQueue queue = new UpdateQueue(SETTINGS.queue(), () -> {});
-        TreeTask request = new TreeTask.OfTree(TreeQuery.root(PARTITION, 1), view -> {});
-        for (int i = 0; i < UpdateQueue.MAX_REQUESTS; i++) {
-            assertThat(queue.ask(request)).isEqualTo(Offer.TAKEN);
+        TreeTask request = new TreeTask.QueryTask(TreeQuery.root(PARTITION, 1), view -> {});
+        for (int i = 0; i < UpdateQueue.MAX_TREE_TASKS; i++) {
+            assertThat(queue.offerTreeTask(request)).isEqualTo(OfferResult.ACCEPTED);
         }
-        assertThat(queue.ask(request)).isEqualTo(Offer.OVERLOADED);
-        assertThat(queue.request()).isEqualTo(request);
-        assertThat(queue.ask(request)).isEqualTo(Offer.TAKEN);
+        assertThat(queue.offerTreeTask(request)).isEqualTo(OfferResult.OVERLOADED);
+        assertThat(queue.pollTreeTask()).isEqualTo(request);
+        assertThat(queue.offerTreeTask(request)).isEqualTo(OfferResult.ACCEPTED);
         queue.close();
-        assertThat(queue.ask(request)).isEqualTo(Offer.CLOSED);
+        assertThat(queue.offerTreeTask(request)).isEqualTo(OfferResult.CLOSED);
     }
 
     @Test
-    void moreDamageThanAnybodyRemembersCostsEveryTreeTheTrust() {
+    void overflowOfCorruptionReportsMakesAllTreesUntrusted() {
         CorruptionReports reports = new CorruptionReports();
-        TreeUpdater upkeep = new TreeUpdater(PARTITIONER, true);
-        Key elsewhere = elsewhere();
-        byte[] key = KeyCodec.recordKey(PARTITIONER.of(elsewhere), elsewhere);
-        for (int i = 0; i < CorruptionReports.MAX_WAITING; i++) {
-            reports.met(key);
+        TreeUpdater treeUpdater = new TreeUpdater(PARTITIONER, true);
+        Key otherKey = keyInOtherPartition();
+        byte[] key = KeyCodec.recordKey(PARTITIONER.of(otherKey), otherKey);
+        for (int i = 0; i < CorruptionReports.CAPACITY; i++) {
+            reports.report(key);
         }
-        reports.drain(upkeep);
-        assertThat(upkeep.view(TreeQuery.root(PARTITION, 1), 0).trusted()).isTrue();
-        for (int i = 0; i <= CorruptionReports.MAX_WAITING; i++) {
-            reports.met(key);
+        reports.drainTo(treeUpdater);
+        assertThat(treeUpdater.view(TreeQuery.root(PARTITION, 1), 0).trusted()).isTrue();
+        for (int i = 0; i <= CorruptionReports.CAPACITY; i++) {
+            reports.report(key);
         }
-        reports.drain(upkeep);
-        assertThat(upkeep.view(TreeQuery.root(PARTITION, 1), 0).trusted()).isFalse();
+        reports.drainTo(treeUpdater);
+        assertThat(treeUpdater.view(TreeQuery.root(PARTITION, 1), 0).trusted()).isFalse();
     }
 
     /** A key of another partition. */
-    private static Key elsewhere() {
+    private static Key keyInOtherPartition() {
         int i = 0;
         while (PARTITIONER.of(EngineProbe.key("e" + i)).equals(PARTITION)) {
             i++;

@@ -13,7 +13,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.table.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
-import coterie.storage.testkit.SimulatedShard.World;
+import coterie.storage.testkit.SimulatedShard.ShardEnvironment;
 import coterie.storage.testkit.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -37,7 +37,7 @@ final class SimulatedHarness implements EngineHarness {
     private final Durability durability;
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SplittableRandom random;
-    private final long overlayBytes;
+    private final long memtableBytes;
     private final Deque<Runnable> posted = new ArrayDeque<>();
     private final VirtualTime time = new VirtualTime();
     private SimulatedShard shard;
@@ -56,11 +56,11 @@ final class SimulatedHarness implements EngineHarness {
     /**
      * An empty shard.
      *
-     * @param overlayBytes what may gather before it goes into the tables
+     * @param memtableBytes what may gather before it goes into the tables
      */
-    SimulatedHarness(Bounds bounds, Durability durability, long overlayBytes, long seed) {
+    SimulatedHarness(Bounds bounds, Durability durability, long memtableBytes, long seed) {
         this.random = new SplittableRandom(seed);
-        this.overlayBytes = overlayBytes;
+        this.memtableBytes = memtableBytes;
         this.bounds = bounds;
         this.durability = durability;
         this.capacityBytes = bounds.capacityBytes();
@@ -68,22 +68,22 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     private SimulatedShard open() {
-        long most = capacityBytes + RESERVE_BYTES + DiskSpaceGuard.HEADROOM_BYTES;
+        long maxMapBytes = capacityBytes + RESERVE_BYTES + DiskSpaceGuard.HEADROOM_BYTES;
         StorageSettings settings =
                 StorageSettings.defaults(1)
                         .withReserveBytes(RESERVE_BYTES)
                         .withQueue(bounds.queuedUpdates(), 64L << 20)
                         .withDurability(durability, Duration.ofSeconds(1))
-                        .withHintBytes(bounds.hintBytes())
-                        .withOverlayBytes(overlayBytes)
-                        .withMap(1 << 20, most);
+                        .withMaxHintBytes(bounds.hintBytes())
+                        .withMemtableBytes(memtableBytes)
+                        .withMapSize(1 << 20, maxMapBytes);
         return new SimulatedShard(
                 disk,
                 PARTITIONER,
                 settings,
-                new World(
+                new ShardEnvironment(
                         posted::add,
-                        time::later,
+                        time::schedule,
                         time::nanos,
                         () -> wallMillis,
                         () -> SYNC_NANOS,
@@ -95,8 +95,8 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     /** Soon the tables take over what is in the log. */
-    void drain() {
-        shard.drain();
+    void requestFlush() {
+        shard.requestFlush();
     }
 
     long nanos() {
@@ -123,8 +123,8 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     @Override
-    public void runUntil(BooleanSupplier done) {
-        for (int steps = 0; !done.getAsBoolean(); steps++) {
+    public void runUntil(BooleanSupplier condition) {
+        for (int steps = 0; !condition.getAsBoolean(); steps++) {
             if (!step() || steps > MAX_STEPS) {
                 fail("nothing more happens");
             }
@@ -137,18 +137,18 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     @Override
-    public void whileWriterIsBusy(Runnable task) {
+    public void withWriterBlocked(Runnable task) {
         task.run();
     }
 
     @Override
     public void restart() {
-        shut();
+        shutDown();
         start();
     }
 
     /** Closes the engine cleanly. */
-    void shut() {
+    void shutDown() {
         boolean[] closed = new boolean[1];
         shard.engine().close(() -> closed[0] = true);
         runUntil(() -> closed[0]);
@@ -165,50 +165,50 @@ final class SimulatedHarness implements EngineHarness {
         shard = open();
     }
 
-    private void damage(ShardTable table, Output key) {
+    private void corruptRow(ShardTable table, Output key) {
         restart(); // so that a table holds it, not the log alone
         assertThat(disk.corrupt(table, key.toBytes())).isTrue();
     }
 
     @Override
-    public void damage(Key key) {
+    public void corruptRecord(Key key) {
         Output out = new Output();
         KeyCodec.encodeRecordKey(out, PARTITIONER.of(key), key);
-        damage(ShardTable.RECORDS, out);
+        corruptRow(ShardTable.RECORDS, out);
     }
 
     @Override
-    public void damageHint(NodeId target, Key key) {
+    public void corruptHint(NodeId target, Key key) {
         Output out = new Output();
         KeyCodec.encodeHintKey(out, target, key);
-        damage(ShardTable.HINTS, out);
+        corruptRow(ShardTable.HINTS, out);
     }
 
     @Override
-    public void damageHintOrder(NodeId target, long order) {
+    public void corruptHintOrderRow(NodeId target, long order) {
         Output out = new Output();
         KeyCodec.encodeHintOrderKey(out, target, order);
-        damage(ShardTable.HINT_ORDER, out);
+        corruptRow(ShardTable.HINT_ORDER, out);
     }
 
     @Override
-    public void damageCell(PartitionId partition, @Nullable Key key) {
+    public void corruptRegisterRow(PartitionId partition, @Nullable Key key) {
         Output out = new Output();
         if (key == null) {
             out.u16(partition.value());
         } else {
             KeyCodec.encodeRecordKey(out, partition, key);
         }
-        damage(ShardTable.CELLS, out);
+        corruptRow(ShardTable.REGISTERS, out);
     }
 
     @Override
-    public void wallMillis(long millis) {
+    public void setWallMillis(long millis) {
         wallMillis = millis;
     }
 
     @Override
-    public void makeRoom() {
+    public void expandDisk() {
         capacityBytes = 1L << 30;
         restart();
     }

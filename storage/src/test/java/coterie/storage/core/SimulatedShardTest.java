@@ -13,8 +13,8 @@ import coterie.storage.HintScan;
 import coterie.storage.Listing;
 import coterie.storage.Merge;
 import coterie.storage.RecordLookup;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
-import coterie.storage.SharedRecord;
 import coterie.storage.TombstoneScan;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
@@ -38,10 +38,10 @@ import org.junit.jupiter.api.Test;
 class SimulatedShardTest {
 
     private static final Key KEY = EngineProbe.key("k");
-    private static final Key OTHER = EngineProbe.key("other");
-    private static final long SYNC = SimulatedHarness.SYNC_NANOS;
+    private static final Key OTHER_KEY = EngineProbe.key("other");
+    private static final long SYNC_NANOS = SimulatedHarness.SYNC_NANOS;
 
-    private final SimulatedHarness harness = new SimulatedHarness(EngineHarness.Bounds.WIDE);
+    private final SimulatedHarness harness = new SimulatedHarness(EngineHarness.Bounds.GENEROUS);
     private final List<String> events = new ArrayList<>();
 
     private static CoordinatedWrite write(String text) {
@@ -56,86 +56,86 @@ class SimulatedShardTest {
                         update,
                         new UpdateListener() {
                             @Override
-                            public void merged(Change change) {
+                            public void onApplied(Change change) {
                                 events.add(name + " merged at " + harness.nanos());
                             }
 
                             @Override
-                            public void completed(UpdateOutcome outcome) {
-                                String how = outcome.getClass().getSimpleName();
-                                events.add(name + " " + how + " at " + harness.nanos());
+                            public void onCompleted(UpdateOutcome outcome) {
+                                String outcomeName = outcome.getClass().getSimpleName();
+                                events.add(name + " " + outcomeName + " at " + harness.nanos());
                             }
                         });
     }
 
-    private void await(int count) {
+    private void awaitEvents(int count) {
         harness.runUntil(() -> events.size() >= count);
     }
 
     private Siblings read() {
-        List<RecordLookup> heard = new ArrayList<>();
-        harness.engine().read(KEY, heard::add);
-        return heard.getFirst().siblings();
+        List<RecordLookup> results = new ArrayList<>();
+        harness.engine().read(KEY, results::add);
+        return results.getFirst().siblings();
     }
 
     @Test
-    void oneSyncServesAllThatWaitedWhileTheLastOneRan() {
+    void updatesQueuedDuringASyncShareTheNextSync() {
         send("a", KEY, write("a"));
-        await(1);
+        awaitEvents(1);
         send("b", KEY, write("b"));
-        send("c", OTHER, write("c"));
-        await(6);
+        send("c", OTHER_KEY, write("c"));
+        awaitEvents(6);
         assertThat(events)
                 .containsExactly(
                         "a merged at 0",
-                        "a Durable at " + SYNC,
-                        "b merged at " + SYNC,
-                        "c merged at " + SYNC,
-                        "b Durable at " + 2 * SYNC,
-                        "c Durable at " + 2 * SYNC);
+                        "a Durable at " + SYNC_NANOS,
+                        "b merged at " + SYNC_NANOS,
+                        "c merged at " + SYNC_NANOS,
+                        "b Durable at " + 2 * SYNC_NANOS,
+                        "c Durable at " + 2 * SYNC_NANOS);
         assertThat(harness.engine().statistics().commits()).isEqualTo(2);
     }
 
     @Test
-    void aReadShowsNothingThatACrashCouldTakeBack() {
+    void readDoesNotSeeUnsyncedWrites() {
         send("a", KEY, write("a"));
-        await(1);
+        awaitEvents(1);
         assertThat(read()).isEqualTo(Siblings.NONE);
-        await(2);
+        awaitEvents(2);
         assertThat(read().values()).hasSize(1);
     }
 
     @Test
-    void whoWasNotAnsweredBeforeACrashIsNotAnsweredAfterIt() {
+    void updateInFlightAtACrashNeverCompletes() {
         send("a", KEY, write("a"));
-        await(1);
+        awaitEvents(1);
         harness.crash();
         while (harness.step()) {}
         assertThat(events).containsExactly("a merged at 0");
     }
 
     @Test
-    void aSyncThatFailsForWantOfRoomStoresNothingAndRenewsTheIncarnation() {
+    void syncFailureOnAFullDiskStoresNothingAndRenewsTheIncarnation() {
         long incarnation = harness.engine().incarnation();
         harness.disk().failSyncs(1);
         send("a", KEY, write("a"));
-        await(2);
+        awaitEvents(2);
         assertThat(events.getLast()).startsWith("a Failed");
         assertThat(read()).isEqualTo(Siblings.NONE);
         assertThat(harness.engine().incarnation()).isNotEqualTo(incarnation);
         send("b", KEY, write("b"));
-        await(4);
+        awaitEvents(4);
         assertThat(read().values())
                 .extracting(sibling -> sibling.dot().actor().incarnation())
                 .containsExactly(harness.engine().incarnation());
     }
 
     @Test
-    void aSyncThatStoresWhatItSaysItDidNotIsMadeAgain() {
+    void syncThatFailsAfterWritingIsRetriedWithoutDuplicates() {
         harness.disk().failSync(true, () -> events.add("failed"));
         send("a", KEY, write("a"));
-        await(3);
-        assertThat(events).containsExactly("a merged at 0", "failed", "a Durable at " + SYNC);
+        awaitEvents(3);
+        assertThat(events).containsExactly("a merged at 0", "failed", "a Durable at " + SYNC_NANOS);
         harness.crash();
         assertThat(read().values()).hasSize(1);
     }
@@ -145,40 +145,40 @@ class SimulatedShardTest {
      * the same group is shown before anything of it is on disk.
      */
     @Test
-    void anIncarnationThatWasShownAndLostIsNeverUsedAgain() {
-        Set<Long> shown = new TreeSet<>();
-        for (int life = 1; life <= 100; life++) {
+    void incarnationExposedBeforeACrashIsNeverReused() {
+        Set<Long> exposedIncarnations = new TreeSet<>();
+        for (int run = 1; run <= 100; run++) {
             long before = harness.engine().incarnation();
-            Dot unknown = new Dot(new Actor(before, 1), 1_000_000L * life);
-            Siblings forgotten =
+            Dot unissuedDot = new Dot(new Actor(before, 1), 1_000_000L * run);
+            Siblings lostWrite =
                     Siblings.NONE.write(
                             CausalContext.EMPTY,
-                            new Sibling(unknown, 0, new Content("a/b", new byte[1])));
-            send("forgotten", OTHER, new Merge(new SharedRecord(forgotten, 3), false));
-            List<Change> merged = new ArrayList<>();
+                            new Sibling(unissuedDot, 0, new Content("a/b", new byte[1])));
+            send("forgotten", OTHER_KEY, new Merge(new ReplicatedRecord(lostWrite, 3), false));
+            List<Change> appliedChanges = new ArrayList<>();
             harness.engine()
                     .update(
                             KEY,
                             write("next"),
                             new UpdateListener() {
                                 @Override
-                                public void merged(Change change) {
-                                    merged.add(change);
+                                public void onApplied(Change change) {
+                                    appliedChanges.add(change);
                                 }
 
                                 @Override
-                                public void completed(UpdateOutcome outcome) {}
+                                public void onCompleted(UpdateOutcome outcome) {}
                             });
-            harness.runUntil(() -> !merged.isEmpty());
-            assertThat(shown.add(harness.engine().incarnation())).isTrue();
+            harness.runUntil(() -> !appliedChanges.isEmpty());
+            assertThat(exposedIncarnations.add(harness.engine().incarnation())).isTrue();
             assertThat(harness.engine().incarnation()).isNotEqualTo(before);
             harness.crash();
-            assertThat(shown).doesNotContain(harness.engine().incarnation());
+            assertThat(exposedIncarnations).doesNotContain(harness.engine().incarnation());
         }
     }
 
     @Test
-    void whoeverAsksForAPageIsAnsweredThoughTheDiskCannotBeRead() {
+    void scansCompleteWithNullWhenTheDiskIsUnreadable() {
         harness.disk().failCursors();
         PartitionId partition = EngineHarness.PARTITIONER.of(KEY);
         List<@Nullable Object> pages = new ArrayList<>();
@@ -192,13 +192,13 @@ class SimulatedShardTest {
     }
 
     @Test
-    void aSyncThatFailsLeavesTheTreesAsTheyWere() {
+    void failedSyncLeavesTheMerkleTreesUnchanged() {
         send("a", KEY, write("a"));
-        await(2);
+        awaitEvents(2);
         TreeView before = root();
         harness.disk().failSyncs(1);
         send("b", KEY, write("b"));
-        await(4);
+        awaitEvents(4);
         assertThat(root()).isEqualTo(before);
         assertThat(before.trusted()).isTrue();
     }
@@ -206,7 +206,7 @@ class SimulatedShardTest {
     private TreeView root() {
         List<TreeView> views = new ArrayList<>();
         PartitionId partition = EngineHarness.PARTITIONER.of(KEY);
-        harness.engine().tree(TreeQuery.root(partition, 1), views::add);
+        harness.engine().readTreeNode(TreeQuery.root(partition, 1), views::add);
         harness.runUntil(() -> !views.isEmpty());
         return views.getFirst();
     }

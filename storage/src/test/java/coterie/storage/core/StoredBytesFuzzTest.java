@@ -9,11 +9,11 @@ import coterie.ring.property.Fuzz;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.table.ExpiryRows;
@@ -45,33 +45,35 @@ class StoredBytesFuzzTest {
         }
     }
 
-    private static void fuzz(byte[] sound, Fuzz.Parser<ByteBuffer> parser) {
+    private static void fuzz(byte[] validInput, Fuzz.Parser<ByteBuffer> parser) {
         Fuzz.bytes(
-                _ -> sound,
+                _ -> validInput,
                 bytes -> parser.parse(ByteBuffer.wrap(bytes)),
                 MalformedException.class);
     }
 
-    private static ByteBuffer sealed(ByteBuffer bytes) {
-        int head = 1 + Integer.BYTES;
-        if (bytes.limit() < head) {
+    private static ByteBuffer withValidChecksum(ByteBuffer bytes) {
+        int headerBytes = 1 + Integer.BYTES;
+        if (bytes.limit() < headerBytes) {
             return bytes;
         }
         CRC32C checksum = new CRC32C();
-        checksum.update(bytes.slice(head, bytes.limit() - head));
+        checksum.update(bytes.slice(headerBytes, bytes.limit() - headerBytes));
         return bytes.putInt(1, (int) checksum.getValue());
     }
 
     @Test
     void valuesAreReadOrRejected() throws IOException {
-        fuzz(golden("record-1-two-siblings"), bytes -> RecordCodec.decode(sealed(bytes)));
+        fuzz(
+                golden("record-1-two-siblings"),
+                bytes -> RecordCodec.decode(withValidChecksum(bytes)));
         fuzz(golden("hint-1"), HintCodec::decode);
         fuzz(
                 HexFormat.of().parseHex("02000003bb2cc3d80001740107"),
                 bytes -> VersionCodec.decodeValue(new Input(bytes)));
-        fuzz(golden("trees-1"), bytes -> TreeCodec.decode(sealed(bytes)));
-        fuzz(CellCodec.encode(STATE), CellCodec::decode);
-        fuzz(STATE, bytes -> ShardState.decode(sealed(bytes)));
+        fuzz(golden("trees-1"), bytes -> TreeCodec.decode(withValidChecksum(bytes)));
+        fuzz(RegisterRowCodec.encode(STATE), RegisterRowCodec::decode);
+        fuzz(STATE, bytes -> ShardState.decode(withValidChecksum(bytes)));
     }
 
     @Test
@@ -95,16 +97,18 @@ class StoredBytesFuzzTest {
     }
 
     @Test
-    void entriesOfTheLogAndBackupsAreReadOrRejected() {
+    void logEntriesAndBackupsAreReadOrRejected() {
         String row = "00" + "0002" + "0102" + "00000003" + "010203";
         String state =
                 HexFormat.of().toHexDigits((short) STATE.length) + HexFormat.of().formatHex(STATE);
         fuzz(
                 HexFormat.of().parseHex("01" + state + row + row),
-                bytes -> LogEntry.decode(bytes, (_, delta) -> delta.outline(), (_, _, _) -> {}));
+                bytes ->
+                        LogEntry.decode(
+                                bytes, (_, delta) -> delta.partialSiblings(), (_, _, _) -> {}));
         Fuzz.bytes(
                 _ -> HexFormat.of().parseHex(row + "06000173" + "0000" + state + "ff"),
-                bytes -> ShardCopy.read(new ByteArrayInputStream(bytes), _ -> {}, false),
+                bytes -> ShardCopy.restore(new ByteArrayInputStream(bytes), _ -> {}, false),
                 IOException.class);
     }
 }

@@ -50,7 +50,7 @@ final class ChildProcess implements AutoCloseable {
         builder.environment().putAll(environment);
         process = builder.start();
         input = process.outputWriter(StandardCharsets.UTF_8);
-        reader = Thread.ofPlatform().daemon().name("child-output").start(this::collect);
+        reader = Thread.ofPlatform().daemon().name("child-output").start(this::readOutput);
         Thread.ofPlatform().daemon().name("child-log").start(this::relayLog);
     }
 
@@ -63,7 +63,7 @@ final class ChildProcess implements AutoCloseable {
         }
     }
 
-    private void collect() {
+    private void readOutput() {
         try (BufferedReader output =
                 new BufferedReader(
                         new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
@@ -79,7 +79,7 @@ final class ChildProcess implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {
-            end();
+            onEndOfOutput();
         }
     }
 
@@ -88,7 +88,7 @@ final class ChildProcess implements AutoCloseable {
         notifyAll();
     }
 
-    private synchronized void end() {
+    private synchronized void onEndOfOutput() {
         atEnd = true;
         notifyAll();
     }
@@ -105,36 +105,36 @@ final class ChildProcess implements AutoCloseable {
     }
 
     /** How many whole lines there are so far. */
-    synchronized int count() {
+    synchronized int lineCount() {
         return lines.size();
     }
 
     /** Waits for a line, also one that has come before. */
-    synchronized String await(Predicate<String> wanted) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        for (int from = 0; ; ) {
-            for (; from < lines.size(); from++) {
-                if (wanted.test(lines.get(from))) {
-                    return lines.get(from);
+    synchronized String await(Predicate<String> condition) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        for (int index = 0; ; ) {
+            for (; index < lines.size(); index++) {
+                if (condition.test(lines.get(index))) {
+                    return lines.get(index);
                 }
             }
-            long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-            if (atEnd || left <= 0) {
+            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+            if (atEnd || remainingMillis <= 0) {
                 throw new AssertionError("the line did not come; the child said " + lines);
             }
-            wait(left);
+            wait(remainingMillis);
         }
     }
 
     /** Waits until so many lines have come, or the child has ended. */
-    synchronized void awaitCount(int count) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    synchronized void awaitLineCount(int count) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (lines.size() < count && !atEnd) {
-            long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-            if (left <= 0) {
+            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+            if (remainingMillis <= 0) {
                 throw new AssertionError("only " + lines.size() + " of " + count + " lines came");
             }
-            wait(left);
+            wait(remainingMillis);
         }
     }
 
@@ -147,7 +147,7 @@ final class ChildProcess implements AutoCloseable {
     }
 
     /** Waits for its end. */
-    int awaitEnd() throws InterruptedException {
+    int awaitExit() throws InterruptedException {
         assert process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) : "the child goes on";
         reader.join();
         return process.exitValue();

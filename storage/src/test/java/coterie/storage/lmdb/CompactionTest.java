@@ -36,10 +36,10 @@ final class CompactionTest {
 
     private final Random random = new Random(52);
     private final Map<String, Integer> model = new TreeMap<>();
-    private final ScriptedSpace space = new ScriptedSpace();
+    private final FakeDiskSpace space = new FakeDiskSpace();
     private LmdbTables tables;
 
-    private static final class ScriptedSpace implements DiskSpace {
+    private static final class FakeDiskSpace implements DiskSpace {
         long usableBytes = Long.MAX_VALUE;
 
         @Override
@@ -48,7 +48,7 @@ final class CompactionTest {
         }
 
         @Override
-        public boolean isNoSpace(IOException fault) {
+        public boolean isDiskFullError(IOException error) {
             return false;
         }
 
@@ -72,8 +72,8 @@ final class CompactionTest {
     @BeforeEach
     void fill() throws IOException {
         tables = LmdbTables.open(directory, SETTINGS);
-        change(6_000, 0);
-        change(2_000, 100);
+        commitRandomChanges(6_000, 0);
+        commitRandomChanges(2_000, 100);
     }
 
     @AfterEach
@@ -83,7 +83,7 @@ final class CompactionTest {
         }
     }
 
-    private void change(int rows, int removedPercent) throws IOException {
+    private void commitRandomChanges(int rows, int removedPercent) throws IOException {
         List<Consumer<Transaction>> changes = new ArrayList<>();
         for (int i = 0; i < rows; i++) {
             ShardTable table = TABLES.get(random.nextInt(TABLES.size()));
@@ -91,15 +91,15 @@ final class CompactionTest {
             byte[] key = name.getBytes(UTF_8);
             if (random.nextInt(100) < removedPercent) {
                 model.remove(table + "/" + name);
-                changes.add(into -> into.remove(table, key));
+                changes.add(transaction -> transaction.remove(table, key));
             } else {
                 byte[] value = new byte[random.nextInt(24_000)];
                 random.nextBytes(value);
                 model.put(table + "/" + name, ByteBuffer.wrap(value).hashCode());
-                changes.add(into -> into.put(table, key, value, 0, value.length));
+                changes.add(transaction -> transaction.put(table, key, value, 0, value.length));
             }
         }
-        tables.commit(into -> changes.forEach(change -> change.accept(into)));
+        tables.commit(transaction -> changes.forEach(change -> change.accept(transaction)));
     }
 
     private Map<String, Integer> rows() {
@@ -123,52 +123,52 @@ final class CompactionTest {
         return new Compaction(tables, directory, SETTINGS, space);
     }
 
-    private void assertCompleteAlsoAfterReopening() throws IOException {
-        change(50, 30);
+    private void assertMatchesModelAcrossReopen() throws IOException {
+        commitRandomChanges(50, 30);
         assertThat(rows()).isEqualTo(model);
         tables.close();
         tables = LmdbTables.open(directory, SETTINGS);
         assertThat(rows()).isEqualTo(model);
-        assertThat(directory.resolve(Compaction.DIRECTORY)).doesNotExist();
+        assertThat(directory.resolve(Compaction.DIRECTORY_NAME)).doesNotExist();
     }
 
     @Test
-    void theSmallerFileHoldsEveryChangeMadeMeanwhile() throws IOException {
+    void compactedFileIsSmallerAndHasAllConcurrentChanges() throws IOException {
         long bytes = Files.size(directory.resolve("data.mdb"));
         Compaction compaction = start();
         while (!compaction.step()) {
-            change(100, 60);
+            commitRandomChanges(100, 60);
         }
 
         assertThat(Files.size(directory.resolve("data.mdb"))).isLessThan(bytes * 2 / 3);
-        assertCompleteAlsoAfterReopening();
+        assertMatchesModelAcrossReopen();
     }
 
     @Test
-    void aTableThatIsClearedMeanwhileStaysEmpty() throws IOException {
+    void tableClearedDuringCompactionStaysEmpty() throws IOException {
         Compaction compaction = start();
         assertThat(compaction.step()).isFalse();
-        tables.commit(into -> into.clear(TABLES.getFirst()));
+        tables.commit(transaction -> transaction.clear(TABLES.getFirst()));
         model.keySet().removeIf(row -> row.startsWith(TABLES.getFirst() + "/"));
         while (!compaction.step()) {
             assertThat(rows()).isEqualTo(model);
         }
 
-        assertCompleteAlsoAfterReopening();
+        assertMatchesModelAcrossReopen();
     }
 
     @Test
-    void doesNotStartWithoutRoomForTheCopy() throws IOException {
+    void doesNotStartWithoutDiskSpaceForTheCopy() throws IOException {
         space.usableBytes = Compaction.MIN_FREE_BYTES + (1 << 20);
 
         assertThatIOException()
                 .isThrownBy(this::start)
                 .withMessageMatching(".* needs \\d+ MiB of free disk space, but there are 65 MiB");
-        assertCompleteAlsoAfterReopening();
+        assertMatchesModelAcrossReopen();
     }
 
     @Test
-    void givesUpAndDeletesTheCopyWhenTheDiskFills() throws IOException {
+    void abortsAndDeletesCopyWhenDiskFills() throws IOException {
         Compaction compaction = start();
         assertThat(compaction.step()).isFalse();
         space.usableBytes = 1 << 20;
@@ -176,18 +176,18 @@ final class CompactionTest {
         assertThatIOException()
                 .isThrownBy(compaction::step)
                 .withMessageContaining("free disk space");
-        assertCompleteAlsoAfterReopening();
+        assertMatchesModelAcrossReopen();
     }
 
     @Test
-    void endsWhenTheShardCloses() throws IOException {
+    void abortsWhenShardCloses() throws IOException {
         Compaction compaction = start();
         assertThat(compaction.step()).isFalse();
         tables.close();
 
         assertThatIOException().isThrownBy(compaction::step).withMessage("the node is stopping");
         tables = LmdbTables.open(directory, SETTINGS);
-        assertCompleteAlsoAfterReopening();
+        assertMatchesModelAcrossReopen();
     }
 
     @Test
@@ -200,6 +200,6 @@ final class CompactionTest {
         tables.endBackup();
 
         assertThat(compaction.step()).isTrue();
-        assertCompleteAlsoAfterReopening();
+        assertMatchesModelAcrossReopen();
     }
 }

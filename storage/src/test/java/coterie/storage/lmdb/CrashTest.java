@@ -36,37 +36,37 @@ final class CrashTest {
      * A write whose acknowledgement was seen, by which shard, after how many commits since its
      * start.
      */
-    private record Acknowledged(String shard, String key, Dot dot, long commits) {}
+    private record AcknowledgedWrite(String shard, String key, Dot dot, long commits) {}
 
-    private final Map<String, CausalContext> covered = new HashMap<>();
-    private final Set<Dot> shown = new HashSet<>();
+    private final Map<String, CausalContext> supersededByKey = new HashMap<>();
+    private final Set<Dot> issuedDots = new HashSet<>();
     private final Set<String> incarnations = new HashSet<>();
 
     /** Every acknowledged write that was found at some start, and must be from then on. */
-    private final List<Acknowledged> found = new ArrayList<>();
+    private final List<AcknowledgedWrite> recoveredWrites = new ArrayList<>();
 
     /** The acknowledged writes of the process that was killed last. */
-    private final List<Acknowledged> latest = new ArrayList<>();
+    private final List<AcknowledgedWrite> lastRunWrites = new ArrayList<>();
 
-    private final Map<String, Long> greatestCommits = new HashMap<>();
+    private final Map<String, Long> maxCommitsByShard = new HashMap<>();
     private final Map<String, Long> recoveredSequences = new HashMap<>();
-    private final Map<String, Siblings> held = new HashMap<>();
+    private final Map<String, Siblings> records = new HashMap<>();
     private final Map<String, Siblings> hints = new HashMap<>();
-    private int lost;
+    private int lostWrites;
     private boolean isCompacting;
     private int interruptedCompactions;
 
     @Test
     @Tag("ci")
     void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceIn20Crashes() throws Exception {
-        crash(20, Durability.SYNC);
+        crashRepeatedly(20, Durability.SYNC);
     }
 
     @Test
     @Tag("ci")
     void noAcknowledgedWriteIsLostInCrashesDuringCompactions() throws Exception {
         isCompacting = true;
-        crash(12, Durability.SYNC);
+        crashRepeatedly(12, Durability.SYNC);
         assertThat(interruptedCompactions).isPositive();
     }
 
@@ -74,15 +74,15 @@ final class CrashTest {
     @Tag("long")
     @Tag("storage-crashes")
     void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceInManyCrashes() throws Exception {
-        crash(Integer.getInteger("crashes", 200), Durability.SYNC);
+        crashRepeatedly(Integer.getInteger("crashes", 200), Durability.SYNC);
     }
 
     @Test
-    void asyncDurabilityLosesAtMostWhatCameAfterTheLastCommit() throws Exception {
-        crash(5, Durability.ASYNC);
+    void asyncDurabilityLosesOnlyWritesAfterLastCommit() throws Exception {
+        crashRepeatedly(5, Durability.ASYNC);
     }
 
-    private void crash(int rounds, Durability durability) throws Exception {
+    private void crashRepeatedly(int rounds, Durability durability) throws Exception {
         Random random = new Random(SEED);
         for (int round = 0; round <= rounds; round++) {
             String seed = Long.toString(random.nextLong());
@@ -96,50 +96,57 @@ final class CrashTest {
                             Boolean.toString(isCompacting))) {
                 child.await("ready"::equals);
                 List<String> lines = child.lines();
-                recover(lines.subList(0, lines.indexOf("ready")));
-                check(durability);
-                child.awaitCount(child.count() + random.nextInt(1, 900));
+                parseRecoveredState(lines.subList(0, lines.indexOf("ready")));
+                checkRecovery(durability);
+                child.awaitLineCount(child.lineCount() + random.nextInt(1, 900));
                 child.kill();
                 try (Stream<Path> files = Files.walk(directory)) {
-                    if (files.anyMatch(file -> file.endsWith(Compaction.DIRECTORY))) {
+                    if (files.anyMatch(file -> file.endsWith(Compaction.DIRECTORY_NAME))) {
                         interruptedCompactions++;
                     }
                 }
                 lines = child.lines();
-                note(lines.subList(lines.indexOf("ready") + 1, lines.size()));
+                parseWrites(lines.subList(lines.indexOf("ready") + 1, lines.size()));
             }
         }
         assertThat(hints).as("hints").isNotEmpty();
-        assertThat(found.size()).as("acknowledged writes in all").isGreaterThan(10 * rounds);
+        assertThat(recoveredWrites.size())
+                .as("acknowledged writes in all")
+                .isGreaterThan(10 * rounds);
         System.getLogger(CrashTest.class.getName())
                 .log(
                         System.Logger.Level.INFO,
-                        found.size() + " acknowledged writes found, " + lost + " lost");
+                        recoveredWrites.size()
+                                + " acknowledged writes found, "
+                                + lostWrites
+                                + " lost");
     }
 
-    private void note(List<String> lines) throws MalformedException {
-        latest.clear();
-        greatestCommits.clear();
+    private void parseWrites(List<String> lines) throws MalformedException {
+        lastRunWrites.clear();
+        maxCommitsByShard.clear();
         for (String line : lines) {
             String[] words = line.split(" ", -1);
             switch (words[0]) {
-                case "covers" -> covered.merge(words[1], context(words[2]), CausalContext::join);
+                case "covers" ->
+                        supersededByKey.merge(words[1], context(words[2]), CausalContext::join);
                 case "shown" ->
-                        assertThat(shown.add(dot(words[2])))
+                        assertThat(issuedDots.add(dot(words[2])))
                                 .as("a dot issued once: " + line)
                                 .isTrue();
                 case "durable" -> {
                     long commits = Long.parseLong(words[2]);
-                    greatestCommits.merge(words[1], commits, Math::max);
-                    latest.add(new Acknowledged(words[1], words[3], dot(words[4]), commits));
+                    maxCommitsByShard.merge(words[1], commits, Math::max);
+                    lastRunWrites.add(
+                            new AcknowledgedWrite(words[1], words[3], dot(words[4]), commits));
                 }
                 default -> throw new AssertionError(line);
             }
         }
     }
 
-    private void recover(List<String> lines) throws MalformedException {
-        held.clear();
+    private void parseRecoveredState(List<String> lines) throws MalformedException {
+        records.clear();
         hints.clear();
         for (String line : lines) {
             String[] words = line.split(" ", -1);
@@ -151,28 +158,28 @@ final class CrashTest {
             } else if (words[0].equals("hint")) {
                 hints.put(words[1], siblings(words[2]));
             } else {
-                held.put(words[1], siblings(words[2]));
+                records.put(words[1], siblings(words[2]));
             }
         }
     }
 
-    private void check(Durability durability) {
+    private void checkRecovery(Durability durability) {
         checkHints();
-        assertThat(found).allMatch(this::isFound);
-        for (Acknowledged one : latest) {
-            if (isFound(one)) {
-                found.add(one);
+        assertThat(recoveredWrites).allMatch(this::isRecovered);
+        for (AcknowledgedWrite write : lastRunWrites) {
+            if (isRecovered(write)) {
+                recoveredWrites.add(write);
             } else {
-                assertThat(durability).as("%s is lost", one).isEqualTo(Durability.ASYNC);
-                assertThat(one.commits())
-                        .as("%s is lost, though a later commit was seen", one)
-                        .isGreaterThanOrEqualTo(greatestCommits.get(one.shard()));
-                if (shown.contains(one.dot())) {
-                    assertThat(one.dot().counter())
-                            .as("%s is lost, though a later dot is not", one)
-                            .isGreaterThan(recoveredSequences.get(one.shard()));
+                assertThat(durability).as("%s is lost", write).isEqualTo(Durability.ASYNC);
+                assertThat(write.commits())
+                        .as("%s is lost, though a later commit was seen", write)
+                        .isGreaterThanOrEqualTo(maxCommitsByShard.get(write.shard()));
+                if (issuedDots.contains(write.dot())) {
+                    assertThat(write.dot().counter())
+                            .as("%s is lost, though a later dot is not", write)
+                            .isGreaterThan(recoveredSequences.get(write.shard()));
                 }
-                lost++;
+                lostWrites++;
             }
         }
     }
@@ -180,35 +187,37 @@ final class CrashTest {
     /** A write and the hint that is kept beside it are there together, or neither is. */
     private void checkHints() {
         for (Map.Entry<String, Siblings> hint : hints.entrySet()) {
-            CausalContext own = held.getOrDefault(hint.getKey(), Siblings.NONE).context();
-            assertThat(hint.getValue().context().join(own))
+            CausalContext local = records.getOrDefault(hint.getKey(), Siblings.NONE).context();
+            assertThat(hint.getValue().context().join(local))
                     .as("the hint of %s", hint)
-                    .isEqualTo(own);
+                    .isEqualTo(local);
         }
-        for (Map.Entry<String, Siblings> own : held.entrySet()) {
-            if (CrashingWriter.isHinted(own.getKey())) {
-                CausalContext hinted = hints.getOrDefault(own.getKey(), Siblings.NONE).context();
-                own.getValue().values().stream()
+        for (Map.Entry<String, Siblings> local : records.entrySet()) {
+            if (CrashingWriter.isHinted(local.getKey())) {
+                CausalContext hinted = hints.getOrDefault(local.getKey(), Siblings.NONE).context();
+                local.getValue().values().stream()
                         .map(Sibling::dot)
-                        .filter(shown::contains)
-                        .forEach(dot -> assertThat(hinted.covers(dot)).as("%s", own).isTrue());
+                        .filter(issuedDots::contains)
+                        .forEach(dot -> assertThat(hinted.covers(dot)).as("%s", local).isTrue());
             }
         }
     }
 
-    private boolean isFound(Acknowledged one) {
-        Siblings siblings = held.getOrDefault(one.key(), Siblings.NONE);
-        if (siblings.values().stream().anyMatch(sibling -> sibling.dot().equals(one.dot()))) {
+    private boolean isRecovered(AcknowledgedWrite write) {
+        Siblings siblings = records.getOrDefault(write.key(), Siblings.NONE);
+        if (siblings.values().stream().anyMatch(sibling -> sibling.dot().equals(write.dot()))) {
             return true;
         }
-        return siblings.context().covers(one.dot())
-                && covered.getOrDefault(one.key(), CausalContext.EMPTY).covers(one.dot());
+        return siblings.context().covers(write.dot())
+                && supersededByKey
+                        .getOrDefault(write.key(), CausalContext.EMPTY)
+                        .covers(write.dot());
     }
 
     private static Dot dot(String hex) throws MalformedException {
         CausalContext context = context(hex);
         return context.vector().isEmpty()
-                ? context.singles().getFirst()
+                ? context.singleDots().getFirst()
                 : context.vector().getFirst();
     }
 

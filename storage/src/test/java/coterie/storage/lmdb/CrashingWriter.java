@@ -10,8 +10,8 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.HintScan;
 import coterie.storage.Merge;
 import coterie.storage.RecordLookup;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
-import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreWriteAsHint;
 import coterie.storage.Update;
@@ -21,7 +21,7 @@ import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.core.Durability;
 import coterie.storage.core.Engine;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
@@ -58,27 +58,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class CrashingWriter {
 
-    private static final NodeId ABSENT = new NodeId("n2");
+    private static final NodeId HINT_TARGET = new NodeId("n2");
     private static final int KEYS = 40;
-    private static final int OUTSTANDING = 16;
+    private static final int CONCURRENT_WRITES = 16;
 
     /** So little that LMDB takes something over every few groups. */
-    private static final long OVERLAY_BYTES = 50_000;
+    private static final long MEMTABLE_BYTES = 50_000;
 
     private final Engine engine;
     private final int shard;
     private final List<Key> keys;
     private final Random random;
-    private final Actor stranger;
-    private final Set<Key> merging = new HashSet<>();
-    private long strangersCounter;
+    private final Actor remoteActor;
+    private final Set<Key> keysBeingMerged = new HashSet<>();
+    private long remoteCounter;
 
     private CrashingWriter(Engine engine, int shard, List<Key> keys, Random random) {
         this.engine = engine;
         this.shard = shard;
         this.keys = keys;
         this.random = random;
-        this.stranger = new Actor(random.nextLong(), 1);
+        this.remoteActor = new Actor(random.nextLong(), 1);
     }
 
     public static void main(String[] args) throws IOException, InterruptedException {
@@ -86,39 +86,39 @@ final class CrashingWriter {
         StorageSettings settings =
                 StorageSettings.defaults(2)
                         .withReserveBytes(0)
-                        .withOverlayBytes(OVERLAY_BYTES)
+                        .withMemtableBytes(MEMTABLE_BYTES)
                         .withDurability(Durability.valueOf(args[2]), Duration.ofMillis(20));
         NodeId node = new NodeId("n1");
-        ClusterId cluster = ClusterId.of(List.of(node), Shop.PARTITIONER.partitions());
+        ClusterId cluster = ClusterId.of(List.of(node), LmdbTestStore.PARTITIONER.partitions());
         DataDirectory directory = DataDirectory.open(Path.of(args[0]), cluster, node, settings);
-        List<Runnable> starts = new ArrayList<>();
+        List<Runnable> startTasks = new ArrayList<>();
         for (int shard = 0; shard < 2; shard++) {
             ExecutorService mailbox = Executors.newSingleThreadExecutor();
-            Engine engine = directory.openShard(shard, Shop.PARTITIONER, mailbox::execute);
-            say(
+            Engine engine = directory.openShard(shard, LmdbTestStore.PARTITIONER, mailbox::execute);
+            print(
                     "incarnation "
                             + shard
                             + " "
                             + Long.toHexString(engine.incarnation())
                             + " "
-                            + Inside.lastIssued(engine));
+                            + EngineInternals.lastDotCounter(engine));
             List<Key> keys = new ArrayList<>();
             for (int i = 0; i < KEYS; i++) {
-                Key key = Shop.key("k" + i);
-                if (directory.shardMap().shardOf(Shop.PARTITIONER.of(key)) == shard) {
+                Key key = LmdbTestStore.key("k" + i);
+                if (directory.shardMap().shardOf(LmdbTestStore.PARTITIONER.of(key)) == shard) {
                     keys.add(key);
                 }
             }
-            for (PartitionId partition : Shop.PARTITIONER.all()) {
-                tell(engine, partition);
+            for (PartitionId partition : LmdbTestStore.PARTITIONER.all()) {
+                printRecords(engine, partition);
             }
-            tellHints(engine);
+            printHints(engine);
             CrashingWriter writer =
                     new CrashingWriter(engine, shard, keys, new Random(random.nextLong()));
-            starts.add(() -> mailbox.execute(writer::start));
+            startTasks.add(() -> mailbox.execute(writer::start));
         }
-        say("ready");
-        starts.forEach(Runnable::run);
+        print("ready");
+        startTasks.forEach(Runnable::run);
         if (Boolean.parseBoolean(args[3])) {
             compactForever(directory.compactor());
         }
@@ -130,38 +130,39 @@ final class CrashingWriter {
             compactor.start();
             LockSupport.parkNanos(1_000_000);
         }
-        say("failed " + compactor.status().failure());
+        print("failed " + compactor.status().failure());
     }
 
-    private static void tell(Engine engine, PartitionId partition) throws InterruptedException {
-        CountDownLatch told = new CountDownLatch(1);
+    private static void printRecords(Engine engine, PartitionId partition)
+            throws InterruptedException {
+        CountDownLatch printed = new CountDownLatch(1);
         engine.scan(
                 new Scan(partition, null, Integer.MAX_VALUE, Long.MAX_VALUE),
                 page -> {
                     page.entries()
                             .forEach(entry ->
-                                    say(
+                                    print(
                                             "held "
                                                     + entry.key()
                                                     + " "
-                                                    + hex(entry.held().siblings())));
-                    told.countDown();
+                                                    + hex(entry.lookup().siblings())));
+                    printed.countDown();
                 });
-        told.await();
+        printed.await();
     }
 
-    private static void tellHints(Engine engine) throws InterruptedException {
-        CountDownLatch told = new CountDownLatch(1);
+    private static void printHints(Engine engine) throws InterruptedException {
+        CountDownLatch printed = new CountDownLatch(1);
         engine.scan(
-                new HintScan(ABSENT, 0, Integer.MAX_VALUE, Long.MAX_VALUE),
+                new HintScan(HINT_TARGET, 0, Integer.MAX_VALUE, Long.MAX_VALUE),
                 page -> {
                     for (HintScan.Entry entry : page.entries()) {
                         Siblings siblings = entry.hint().record().siblings();
-                        say("hint " + entry.key() + " " + hex(siblings));
+                        print("hint " + entry.key() + " " + hex(siblings));
                     }
-                    told.countDown();
+                    printed.countDown();
                 });
-        told.await();
+        printed.await();
     }
 
     /** Whether all writes of the key that are coordinated keep a hint beside it. */
@@ -169,61 +170,62 @@ final class CrashingWriter {
         return key.charAt(key.length() - 1) % 2 == 0;
     }
 
-    private static CoordinatedWrite coordinated(CausalContext seen, Value value) {
-        return new CoordinatedWrite(seen, value, 1_000, 3, Shop.LIMITS);
+    private static CoordinatedWrite coordinatedWrite(CausalContext context, Value value) {
+        return new CoordinatedWrite(context, value, 1_000, 3, LmdbTestStore.LIMITS);
     }
 
     private void start() {
-        for (int i = 0; i < OUTSTANDING; i++) {
-            next();
+        for (int i = 0; i < CONCURRENT_WRITES; i++) {
+            writeRandomKey();
         }
     }
 
-    private void next() {
+    private void writeRandomKey() {
         Key key = keys.get(random.nextInt(keys.size()));
-        engine.read(key, held -> write(key, held));
+        engine.read(key, current -> write(key, current));
     }
 
-    private void write(Key key, RecordLookup held) {
+    private void write(Key key, RecordLookup current) {
         int choice = random.nextInt(100);
-        Siblings siblings = held.siblings();
-        CausalContext seen = choice < 20 ? CausalContext.EMPTY : siblings.context();
-        say("covers " + key + " " + hex(seen));
+        Siblings siblings = current.siblings();
+        CausalContext context = choice < 20 ? CausalContext.EMPTY : siblings.context();
+        print("covers " + key + " " + hex(context));
         Update update;
-        Dot foreign = null;
+        Dot remoteDot = null;
         if (choice < 80) {
             byte[] bytes = new byte[random.nextInt(1, 3_000)];
-            update = coordinated(seen, new Content("a/b", bytes));
-        } else if (choice < 90 || !merging.add(key)) {
-            update = coordinated(seen, Tombstone.TOMBSTONE);
+            update = coordinatedWrite(context, new Content("a/b", bytes));
+        } else if (choice < 90 || !keysBeingMerged.add(key)) {
+            update = coordinatedWrite(context, Tombstone.TOMBSTONE);
         } else {
-            foreign = new Dot(stranger, ++strangersCounter);
+            remoteDot = new Dot(remoteActor, ++remoteCounter);
             update =
                     new Merge(
-                            new SharedRecord(
+                            new ReplicatedRecord(
                                     siblings.write(
-                                            seen, new Sibling(foreign, 1, Tombstone.TOMBSTONE)),
+                                            context,
+                                            new Sibling(remoteDot, 1, Tombstone.TOMBSTONE)),
                                     3),
                             false);
         }
-        update(key, update, foreign);
+        update(key, update, remoteDot);
     }
 
-    private void update(Key key, Update update, @Nullable Dot foreign) {
+    private void update(Key key, Update update, @Nullable Dot remoteDot) {
         UpdateListener listener =
                 new UpdateListener() {
                     @Override
-                    public void merged(Change change) {
-                        if (foreign == null) {
-                            say("shown " + key + " " + dotOf(change));
+                    public void onApplied(Change change) {
+                        if (remoteDot == null) {
+                            print("shown " + key + " " + dotOf(change));
                         }
                     }
 
                     @Override
-                    public void completed(UpdateOutcome outcome) {
+                    public void onCompleted(UpdateOutcome outcome) {
                         if (outcome instanceof UpdateOutcome.Durable(Change change)) {
-                            String dot = foreign != null ? hex(foreign) : dotOf(change);
-                            say(
+                            String dot = remoteDot != null ? hex(remoteDot) : dotOf(change);
+                            print(
                                     "durable "
                                             + shard
                                             + " "
@@ -232,19 +234,20 @@ final class CrashingWriter {
                                             + key
                                             + " "
                                             + dot);
-                            if (foreign != null) {
-                                merging.remove(key);
+                            if (remoteDot != null) {
+                                keysBeingMerged.remove(key);
                             }
-                            next();
+                            writeRandomKey();
                         } else {
                             throw new AssertionError(outcome);
                         }
                     }
                 };
         List<CommitStep> steps =
-                new ArrayList<>(List.of(new CommitStep(new Slot.Own(key), update, listener)));
+                new ArrayList<>(
+                        List.of(new CommitStep(new Slot.LocalReplica(key), update, listener)));
         if (update instanceof CoordinatedWrite write && isHinted(key.toString())) {
-            Slot hint = new Slot.Hint(ABSENT, key);
+            Slot hint = new Slot.Hint(HINT_TARGET, key);
             steps.add(new CommitStep(hint, new StoreWriteAsHint(write), _ -> {}));
         }
         engine.update(steps);
@@ -285,7 +288,7 @@ final class CrashingWriter {
                         .toList());
     }
 
-    private static void say(String line) {
+    private static void print(String line) {
         System.out.println(line);
     }
 }

@@ -41,33 +41,33 @@ final class DataDirectoryTest {
         return DataDirectory.open(path(), cluster, node, settings);
     }
 
-    private void make() throws IOException {
+    private void openAndClose() throws IOException {
         open(CLUSTER, N1, SETTINGS).close();
     }
 
-    private void assertRejected(ThrowingCallable opening, Reason reason, String why) {
+    private void assertRejected(ThrowingCallable opening, Reason reason, String expectedMessage) {
         assertThatThrownBy(opening)
                 .isInstanceOfSatisfying(
                         DirectoryRejectedException.class,
                         e -> assertThat(e.reason()).isEqualTo(reason))
                 .hasMessageStartingWith("data directory " + path())
-                .hasMessageContaining(why);
+                .hasMessageContaining(expectedMessage);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"nfs", "nfs4", "cifs", "smb3", "9p", "fuse.sshfs", "fuse.glusterfs"})
-    void filesThatOtherMachinesMayChangeAreKnownByTheirFileSystem(String type) {
+    void networkFileSystemsAreRemote(String type) {
         assertThat(LockedDirectory.isRemote(type)).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"ext4", "xfs", "btrfs", "zfs", "tmpfs", "overlay", "fuseblk", "apfs"})
-    void localDisksPassWithoutAWord(String type) {
+    void localFileSystemsAreNotRemote(String type) {
         assertThat(LockedDirectory.isRemote(type)).isFalse();
     }
 
     @Test
-    void theNumberOfShardsIsFixedWhenTheDirectoryIsMade() throws IOException {
+    void shardCountIsFixedWhenDirectoryIsCreated() throws IOException {
         long id;
         try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
             assertThat(directory.shardMap()).isEqualTo(new ShardMap(3));
@@ -80,7 +80,7 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void whatGathersBeforeItGoesIntoLmdbIsAPartOfTheMemory() {
+    void memtableLimitIsABoundedShareOfTheHeap() {
         long mib = 1 << 20;
         assertThat(DataDirectory.shareOfHeap(128 * mib, 2, 16 * mib)).isEqualTo(8 * mib);
         assertThat(DataDirectory.shareOfHeap(8_192 * mib, 2, 16 * mib)).isEqualTo(16 * mib);
@@ -94,12 +94,12 @@ final class DataDirectoryTest {
         assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS), Reason.IN_USE, "in use by another process");
         first.close();
-        make();
+        openAndClose();
     }
 
     @Test
-    void aDirectoryOfAnotherClusterIsRejectedByName() throws IOException {
-        make();
+    void directoryOfAnotherClusterIsRejected() throws IOException {
+        openAndClose();
         ClusterId other = ClusterId.of(List.of(N1), 8);
         assertRejected(
                 () -> open(other, N1, SETTINGS),
@@ -111,8 +111,8 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void aDirectoryOfAnotherNodeIsRejectedByName() throws IOException {
-        make();
+    void directoryOfAnotherNodeIsRejected() throws IOException {
+        openAndClose();
         assertRejected(
                 () -> open(CLUSTER, N2, SETTINGS),
                 Reason.OTHER_NODE,
@@ -120,7 +120,7 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void aDirectoryOfTheFormatWithoutALogOpensAndIsOneWithALogFromThenOn() throws IOException {
+    void openingUpgradesFormat1AndNeverLowersTheFormat() throws IOException {
         Files.createDirectories(path());
         DirectoryLabel label = new DirectoryLabel(CLUSTER, N1, new ShardMap(3), 7);
         label.write(path(), 1);
@@ -137,10 +137,10 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void aDirectoryOfANewerFormatIsRejectedByName() throws IOException {
-        make();
+    void directoryOfNewerFormatIsRejected() throws IOException {
+        openAndClose();
         new DirectoryLabel(CLUSTER, N1, new ShardMap(3), 7)
-                .write(path(), DirectoryLabel.FORMAT + 1);
+                .write(path(), DirectoryLabel.LATEST_FORMAT + 1);
         assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
@@ -148,43 +148,43 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void everyChangedByteOfTheLabelIsNoticed() throws IOException {
-        make();
+    void labelWithAnyCorruptByteIsRejected() throws IOException {
+        openAndClose();
         Path file = path().resolve(DirectoryLabel.FILE_NAME);
         byte[] bytes = Files.readAllBytes(file);
         for (int i = 0; i < bytes.length - 1; i++) {
-            byte[] damaged = bytes.clone();
-            damaged[i] ^= 1;
-            Files.write(file, damaged);
+            byte[] corrupted = bytes.clone();
+            corrupted[i] ^= 1;
+            Files.write(file, corrupted);
             assertRejected(
                     () -> open(CLUSTER, N1, SETTINGS),
-                    Reason.DAMAGED,
+                    Reason.CORRUPT,
                     "is corrupt: its file coterie.folder");
         }
         Files.write(file, bytes);
-        make();
+        openAndClose();
     }
 
     @Test
-    void aLabelThatIsCutOffIsNoticed() throws IOException {
-        make();
+    void truncatedLabelIsRejected() throws IOException {
+        openAndClose();
         Path file = path().resolve(DirectoryLabel.FILE_NAME);
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
-        assertRejected(() -> open(CLUSTER, N1, SETTINGS), Reason.DAMAGED, "is corrupt");
+        assertRejected(() -> open(CLUSTER, N1, SETTINGS), Reason.CORRUPT, "is corrupt");
     }
 
     @Test
-    void shardsWithoutALabelAreNotTakenForAnEmptyDirectory() throws IOException {
+    void directoryWithShardsButNoLabelIsRejected() throws IOException {
         Files.createDirectories(path().resolve("shard-0"));
         assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
-                Reason.DAMAGED,
+                Reason.CORRUPT,
                 "its file coterie.folder is missing");
     }
 
     @Test
-    void aShardWhoseFileIsNotLmdbsIsRejected() throws IOException {
+    void shardWithInvalidLmdbFileIsRejected() throws IOException {
         try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
             Files.createDirectories(path().resolve("shard-0"));
             Files.write(path().resolve("shard-0").resolve("data.mdb"), new byte[20_000]);
@@ -195,13 +195,13 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void anIncarnationLivesFromOneCleanShutdownToTheNext() throws IOException {
-        List<Long> first = runOnce();
+    void incarnationsSurviveCleanShutdown() throws IOException {
+        List<Long> first = openShardsAndGetIncarnations();
         assertThat(first).hasSize(3).doesNotHaveDuplicates();
-        assertThat(runOnce()).isEqualTo(first);
+        assertThat(openShardsAndGetIncarnations()).isEqualTo(first);
     }
 
-    private List<Long> runOnce() throws IOException {
+    private List<Long> openShardsAndGetIncarnations() throws IOException {
         try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
             for (int shard = 0; shard < 3; shard++) {
                 Engine engine = directory.openShard(shard, new Partitioner(8), Runnable::run);
@@ -220,7 +220,7 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void theIdentityOfItsFilesSurvivesRestartsAndRenamingButNotCopying() throws IOException {
+    void fileIdentitySurvivesRestartAndRenameButNotCopy() throws IOException {
         long original = fileIdentity();
         Files.move(Files.move(path(), parent.resolve("elsewhere")), path());
         assertThat(fileIdentity()).isEqualTo(original);

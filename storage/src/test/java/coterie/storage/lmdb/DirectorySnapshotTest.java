@@ -26,7 +26,7 @@ class DirectorySnapshotTest {
     /**
      * The rows of a shard of incarnation 7 that was shut down in order and had forgotten nothing.
      */
-    private static byte[] rows() {
+    private static byte[] shardBackup() {
         byte[] state =
                 ByteBuffer.allocate(34)
                         .putLong(7)
@@ -51,19 +51,20 @@ class DirectorySnapshotTest {
     }
 
     @Test
-    void aRestoredShardHasANewIncarnationAndIsToBeVerified(@TempDir Path path) throws IOException {
-        try (LockedDirectory claimed = LockedDirectory.claim(path)) {
-            claimed.restore(0, new ByteArrayInputStream(rows()), true);
-            claimed.label(CLUSTER, NODE, 1, 2);
+    void restoredShardHasNewIncarnationAndReportsPossibleDataLoss(@TempDir Path path)
+            throws IOException {
+        try (LockedDirectory lockedDirectory = LockedDirectory.acquire(path)) {
+            lockedDirectory.restoreShard(0, new ByteArrayInputStream(shardBackup()), true);
+            lockedDirectory.writeLabel(CLUSTER, NODE, 1, 2);
         }
         DataDirectory directory =
                 DataDirectory.open(path, CLUSTER, NODE, StorageSettings.defaults(1));
         try {
             Engine engine = directory.openShard(0, new Partitioner(1), Runnable::run);
             assertThat(engine.incarnation()).isNotEqualTo(7);
-            assertThat(engine.startedEmpty()).isTrue();
+            assertThat(engine.mayHaveLostData()).isTrue();
         } finally {
-            directory.abandon();
+            directory.simulateCrash();
         }
     }
 }

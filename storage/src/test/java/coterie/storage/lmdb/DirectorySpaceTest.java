@@ -20,7 +20,7 @@ final class DirectorySpaceTest {
     }
 
     @Test
-    void theReserveTakesItsSpaceAlsoOnADiskThatCompresses() throws IOException {
+    void reserveFileIsIncompressible() throws IOException {
         new DirectorySpace(directory, BYTES).rebuildReserve();
         assertThat(file()).hasSize(BYTES);
         try (Deflater deflater = new Deflater(Deflater.BEST_COMPRESSION)) {
@@ -32,7 +32,7 @@ final class DirectorySpaceTest {
     }
 
     @Test
-    void aReserveOfZerosIsMadeAnew() throws IOException {
+    void zeroFilledReserveFileIsDeleted() throws IOException {
         Files.write(file(), new byte[BYTES]);
         assertThat(new DirectorySpace(directory, BYTES).hasReserve()).isFalse();
         assertThat(file()).doesNotExist();

@@ -20,43 +20,43 @@ class DurableFileTest {
         return new DurableFile(directory, "file");
     }
 
-    private static void assertHolds(DurableFile file, byte... bytes) throws IOException {
+    private static void assertContents(DurableFile file, byte... bytes) throws IOException {
         assertThat(file.read())
                 .isInstanceOfSatisfying(
-                        DurableFile.Sound.class,
-                        sound -> assertThat(sound.bytes()).isEqualTo(bytes));
+                        DurableFile.Intact.class,
+                        intact -> assertThat(intact.bytes()).isEqualTo(bytes));
     }
 
     @Test
-    void holdsWhatWasWrittenLast() throws IOException {
+    void readReturnsLastWrite() throws IOException {
         assertThat(file().read()).isEqualTo(new DurableFile.Absent());
         file().write(new byte[] {1, 2, 3});
         file().write(new byte[] {4});
-        assertHolds(file(), (byte) 4);
+        assertContents(file(), (byte) 4);
         file().write(new byte[0]);
-        assertHolds(file());
+        assertContents(file());
     }
 
     @Test
-    void holdsWhatWasWrittenBeforeWhereAWriteWasCutShort() throws IOException {
+    void interruptedWriteLeavesPreviousContents() throws IOException {
         file().write(new byte[] {1, 2, 3});
         Files.write(directory.resolve("file.tmp"), new byte[] {9});
-        assertHolds(file(), (byte) 1, (byte) 2, (byte) 3);
+        assertContents(file(), (byte) 1, (byte) 2, (byte) 3);
         file().write(new byte[] {5});
-        assertHolds(file(), (byte) 5);
+        assertContents(file(), (byte) 5);
     }
 
     @Test
-    void knowsThatItIsDamagedWhicheverByteIsWrong() throws IOException {
+    void readDetectsAnyCorruptByte() throws IOException {
         file().write(new byte[] {1, 2, 3});
-        byte[] sound = Files.readAllBytes(path());
-        for (int i = 0; i < sound.length; i++) {
-            byte[] rotten = sound.clone();
-            rotten[i] ^= 0x10;
-            Files.write(path(), rotten);
-            assertThat(file().read()).isEqualTo(new DurableFile.Damaged());
+        byte[] intact = Files.readAllBytes(path());
+        for (int i = 0; i < intact.length; i++) {
+            byte[] corrupted = intact.clone();
+            corrupted[i] ^= 0x10;
+            Files.write(path(), corrupted);
+            assertThat(file().read()).isEqualTo(new DurableFile.Corrupt());
         }
         Files.write(path(), new byte[] {1, 2});
-        assertThat(file().read()).isEqualTo(new DurableFile.Damaged());
+        assertThat(file().read()).isEqualTo(new DurableFile.Corrupt());
     }
 }

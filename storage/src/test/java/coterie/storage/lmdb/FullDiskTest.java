@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,13 +59,14 @@ final class FullDiskTest {
         }
     }
 
-    private Shop open() throws IOException {
-        return new Shop(disk().resolve("shard"), SETTINGS, new Random(1));
+    private LmdbTestStore open() throws IOException {
+        return new LmdbTestStore(disk().resolve("shard"), SETTINGS, new Random(1));
     }
 
-    private static int fill(Shop shop) {
+    private static int writeUntilFull(LmdbTestStore store) {
         for (int i = 0; ; i++) {
-            UpdateOutcome outcome = shop.update(Shop.key("k" + i), Shop.put(100_000));
+            UpdateOutcome outcome =
+                    store.update(LmdbTestStore.key("k" + i), LmdbTestStore.put(100_000));
             if (outcome.equals(FULL)) {
                 return i;
             }
@@ -76,39 +77,39 @@ final class FullDiskTest {
     }
 
     @Test
-    void writesEndReadsAndDeletesGoOnAndServiceResumesWhenThereIsRoom() throws IOException {
-        Path other = disk().resolve("another-program");
-        try (Shop shop = open()) {
-            Files.write(other, new byte[6 << 20]);
-            int written = fill(shop);
+    void fullDiskServesReadsAndDeletesButRejectsWritesUntilSpaceIsFreed() throws IOException {
+        Path otherFile = disk().resolve("another-program");
+        try (LmdbTestStore store = open()) {
+            Files.write(otherFile, new byte[6 << 20]);
+            int written = writeUntilFull(store);
             assertThat(written).isGreaterThan(20);
-            assertThat(shop.engine.statistics().full()).isTrue();
+            assertThat(store.engine.statistics().full()).isTrue();
             for (int i = 0; i < 10; i++) {
-                assertThat(shop.read(Shop.key("k" + i)).siblings().values()).hasSize(1);
+                assertThat(store.read(LmdbTestStore.key("k" + i)).siblings().values()).hasSize(1);
             }
 
-            takeAllThatIsLeft(disk().resolve("greedy-program"));
+            useUpFreeSpace(disk().resolve("greedy-program"));
             for (int i = 0; i < 10; i++) {
-                assertThat(shop.update(Shop.key("k" + i), Shop.delete()))
+                assertThat(store.update(LmdbTestStore.key("k" + i), LmdbTestStore.delete()))
                         .isInstanceOf(UpdateOutcome.Durable.class);
             }
             assertThat(disk().resolve("shard").resolve(DirectorySpace.FILE_NAME)).doesNotExist();
 
             Files.delete(disk().resolve("greedy-program"));
-            Files.delete(other);
-            assertThat(shop.update(Shop.key("again"), Shop.put(100_000)))
+            Files.delete(otherFile);
+            assertThat(store.update(LmdbTestStore.key("again"), LmdbTestStore.put(100_000)))
                     .isInstanceOf(UpdateOutcome.Durable.class);
             assertThat(disk().resolve("shard").resolve(DirectorySpace.FILE_NAME))
                     .hasSize(RESERVE_BYTES);
-            assertThat(shop.engine.statistics().full()).isFalse();
+            assertThat(store.engine.statistics().full()).isFalse();
         }
-        try (Shop shop = open()) {
-            assertThat(shop.read(Shop.key("again")).siblings().values()).hasSize(1);
-            assertThat(shop.read(Shop.key("k3")).siblings().isAbsent()).isTrue();
+        try (LmdbTestStore store = open()) {
+            assertThat(store.read(LmdbTestStore.key("again")).siblings().values()).hasSize(1);
+            assertThat(store.read(LmdbTestStore.key("k3")).siblings().isAbsent()).isTrue();
         }
     }
 
-    private static void takeAllThatIsLeft(Path file) throws IOException {
+    private static void useUpFreeSpace(Path file) throws IOException {
         try (var out = Files.newOutputStream(file)) {
             for (byte[] chunk = new byte[4096]; ; ) {
                 out.write(chunk);
@@ -121,63 +122,68 @@ final class FullDiskTest {
     @Test
     void aShardOpensOnAFullDiskAndStillDeletes() throws IOException {
         int written;
-        try (Shop shop = open()) {
-            written = fill(shop);
+        try (LmdbTestStore store = open()) {
+            written = writeUntilFull(store);
         }
-        takeAllThatIsLeft(disk().resolve("greedy-program"));
-        try (Shop shop = open()) {
-            assertThat(shop.update(Shop.key("new"), Shop.put(100_000))).isEqualTo(FULL);
-            assertThat(shop.update(Shop.key("k0"), Shop.delete()))
+        useUpFreeSpace(disk().resolve("greedy-program"));
+        try (LmdbTestStore store = open()) {
+            assertThat(store.update(LmdbTestStore.key("new"), LmdbTestStore.put(100_000)))
+                    .isEqualTo(FULL);
+            assertThat(store.update(LmdbTestStore.key("k0"), LmdbTestStore.delete()))
                     .isInstanceOf(UpdateOutcome.Durable.class);
-            assertThat(shop.read(Shop.key("k" + (written - 1))).siblings().values()).hasSize(1);
+            assertThat(store.read(LmdbTestStore.key("k" + (written - 1))).siblings().values())
+                    .hasSize(1);
         }
     }
 
     @Test
-    void whatDeletesFreeInsideTheFileCountsAsRoom() throws IOException {
-        try (Shop shop = open()) {
-            int written = fill(shop);
+    void pagesFreedByDeletesCountAsFreeSpace() throws IOException {
+        try (LmdbTestStore store = open()) {
+            int written = writeUntilFull(store);
             for (int i = 0; i < written; i++) {
-                assertThat(shop.update(Shop.key("k" + i), Shop.delete()))
+                assertThat(store.update(LmdbTestStore.key("k" + i), LmdbTestStore.delete()))
                         .isInstanceOf(UpdateOutcome.Durable.class);
             }
-            assertThat(shop.update(Shop.key("new"), Shop.put(100_000)))
+            assertThat(store.update(LmdbTestStore.key("new"), LmdbTestStore.put(100_000)))
                     .isInstanceOf(UpdateOutcome.Durable.class);
         }
     }
 
     @Test
-    void whatLmdbFindsNoRoomForIsReadAndSafeAndWritesResumeWhenThereIsSome() throws IOException {
-        Path greedy = disk().resolve("greedy-program");
-        StorageSettings bare = SETTINGS.withReserveBytes(0);
-        Shop shop = new Shop(disk().resolve("shard"), bare, new Random(1));
+    void flushBlockedByFullDiskLosesNothingAndWritesResumeWhenSpaceIsFreed() throws IOException {
+        Path fillerFile = disk().resolve("greedy-program");
+        StorageSettings noReserve = SETTINGS.withReserveBytes(0);
+        LmdbTestStore store = new LmdbTestStore(disk().resolve("shard"), noReserve, new Random(1));
         for (int i = 0; i < 20; i++) {
-            assertThat(shop.update(Shop.key("k" + i), Shop.put(10_000)))
+            assertThat(store.update(LmdbTestStore.key("k" + i), LmdbTestStore.put(10_000)))
                     .isInstanceOf(UpdateOutcome.Durable.class);
         }
-        takeAllThatIsLeft(greedy);
-        Inside.wantDrain(shop.engine);
-        while (!Inside.isStuck(shop.engine)) {
+        useUpFreeSpace(fillerFile);
+        EngineInternals.requestFlush(store.engine);
+        while (!EngineInternals.isFlushBlockedByFullDisk(store.engine)) {
             Thread.onSpinWait();
         }
-        assertThat(shop.update(Shop.key("more"), Shop.put(10_000))).isEqualTo(FULL);
+        assertThat(store.update(LmdbTestStore.key("more"), LmdbTestStore.put(10_000)))
+                .isEqualTo(FULL);
         for (int i = 0; i < 20; i++) {
-            assertThat(shop.read(Shop.key("k" + i)).siblings().values()).hasSize(1);
+            assertThat(store.read(LmdbTestStore.key("k" + i)).siblings().values()).hasSize(1);
         }
-        shop.shard.abandon();
+        store.shard.simulateCrash();
 
-        assertThatThrownBy(() -> new Shop(disk().resolve("shard"), bare, new Random(2)))
+        assertThatThrownBy(
+                        () -> new LmdbTestStore(disk().resolve("shard"), noReserve, new Random(2)))
                 .isInstanceOf(IOException.class);
-        Files.delete(greedy);
-        shop = new Shop(disk().resolve("shard"), bare, new Random(3));
+        Files.delete(fillerFile);
+        store = new LmdbTestStore(disk().resolve("shard"), noReserve, new Random(3));
         for (int i = 0; i < 20; i++) {
-            assertThat(shop.read(Shop.key("k" + i)).siblings().values()).hasSize(1);
+            assertThat(store.read(LmdbTestStore.key("k" + i)).siblings().values()).hasSize(1);
         }
-        takeAllThatIsLeft(greedy);
-        assertThat(shop.update(Shop.key("more"), Shop.put(10_000))).isEqualTo(FULL);
-        Files.delete(greedy);
-        assertThat(shop.update(Shop.key("more"), Shop.put(10_000)))
+        useUpFreeSpace(fillerFile);
+        assertThat(store.update(LmdbTestStore.key("more"), LmdbTestStore.put(10_000)))
+                .isEqualTo(FULL);
+        Files.delete(fillerFile);
+        assertThat(store.update(LmdbTestStore.key("more"), LmdbTestStore.put(10_000)))
                 .isInstanceOf(UpdateOutcome.Durable.class);
-        shop.close();
+        store.close();
     }
 }

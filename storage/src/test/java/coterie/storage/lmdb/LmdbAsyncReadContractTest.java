@@ -12,12 +12,12 @@ final class LmdbAsyncReadContractTest extends StorageReadContract {
 
     @TempDir Path directory;
 
-    private int opened;
+    private int openCount;
 
     @Override
     protected EngineHarness open(EngineHarness.Bounds bounds) {
         return new LmdbHarness(
-                directory.resolve("folder-" + ++opened),
+                directory.resolve("folder-" + ++openCount),
                 bounds,
                 Durability.ASYNC,
                 Duration.ofHours(1));

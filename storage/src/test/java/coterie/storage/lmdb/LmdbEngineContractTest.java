@@ -9,10 +9,10 @@ final class LmdbEngineContractTest extends StorageEngineContract {
 
     @TempDir Path directory;
 
-    private int opened;
+    private int openCount;
 
     @Override
     protected EngineHarness open(EngineHarness.Bounds bounds) {
-        return new LmdbHarness(directory.resolve("folder-" + ++opened), bounds);
+        return new LmdbHarness(directory.resolve("folder-" + ++openCount), bounds);
     }
 }

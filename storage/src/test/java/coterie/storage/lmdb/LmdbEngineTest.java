@@ -28,68 +28,73 @@ final class LmdbEngineTest {
 
     @TempDir Path directory;
 
-    private Shop open() throws IOException {
-        return new Shop(directory, SETTINGS, new Random(7));
+    private LmdbTestStore open() throws IOException {
+        return new LmdbTestStore(directory, SETTINGS, new Random(7));
     }
 
     @Test
-    void whatWasWrittenIsReadAlsoAfterARestart() throws IOException {
-        Key key = Shop.key("apple");
-        try (Shop shop = open()) {
-            assertThat(shop.read(key)).isEqualTo(RecordLookup.Missing.MISSING);
-            assertThat(shop.update(key, Shop.put("red"))).isInstanceOf(UpdateOutcome.Durable.class);
-            assertThat(textOf(shop.read(key))).isEqualTo("red");
+    void writtenValueIsReadableBeforeAndAfterRestart() throws IOException {
+        Key key = LmdbTestStore.key("apple");
+        try (LmdbTestStore store = open()) {
+            assertThat(store.read(key)).isEqualTo(RecordLookup.Missing.MISSING);
+            assertThat(store.update(key, LmdbTestStore.put("red")))
+                    .isInstanceOf(UpdateOutcome.Durable.class);
+            assertThat(textOf(store.read(key))).isEqualTo("red");
         }
-        try (Shop shop = open()) {
-            assertThat(textOf(shop.read(key))).isEqualTo("red");
+        try (LmdbTestStore store = open()) {
+            assertThat(textOf(store.read(key))).isEqualTo("red");
         }
     }
 
     @Test
     void manyUpdatesShareTransactionsAndKeepTheirOrder() throws IOException {
-        try (Shop shop = open()) {
+        try (LmdbTestStore store = open()) {
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             for (int i = 0; i < 1_000; i++) {
-                outcomes.add(shop.begin(Shop.key("k" + i % 10), Shop.put("v" + i)));
+                outcomes.add(
+                        store.updateAsync(
+                                LmdbTestStore.key("k" + i % 10), LmdbTestStore.put("v" + i)));
             }
-            long last = 0;
+            long lastCounter = 0;
             for (CompletableFuture<UpdateOutcome> outcome : outcomes) {
                 UpdateOutcome.Durable durable = (UpdateOutcome.Durable) outcome.join();
-                if (durable.change() instanceof Change.Store store) {
+                if (durable.change() instanceof Change.Store stored) {
                     long counter =
-                            store.record()
+                            stored.record()
                                     .siblings()
                                     .context()
-                                    .greatestCounterOf(shop.engine.incarnation());
-                    assertThat(counter).isGreaterThan(last);
-                    last = counter;
+                                    .greatestCounterOf(store.engine.incarnation());
+                    assertThat(counter).isGreaterThan(lastCounter);
+                    lastCounter = counter;
                 }
             }
-            assertThat(shop.engine.statistics().commits()).isLessThan(500);
-            assertThat(shop.engine.statistics().keys()).isEqualTo(10);
+            assertThat(store.engine.statistics().commits()).isLessThan(500);
+            assertThat(store.engine.statistics().keys()).isEqualTo(10);
         }
     }
 
     @Test
-    void scansAndListingsGoInStepsThatResume() throws IOException {
-        try (Shop shop = open()) {
+    void scansAndListingsResumeAcrossPages() throws IOException {
+        try (LmdbTestStore store = open()) {
             for (int i = 0; i < 50; i++) {
-                shop.update(Shop.key(String.format(Locale.ROOT, "k%02d", i)), Shop.put("v"));
+                store.update(
+                        LmdbTestStore.key(String.format(Locale.ROOT, "k%02d", i)),
+                        LmdbTestStore.put("v"));
             }
-            shop.update(Shop.key("k07"), Shop.delete());
+            store.update(LmdbTestStore.key("k07"), LmdbTestStore.delete());
             List<String> listed = new ArrayList<>();
             int scanned = 0;
-            for (var partition : Shop.PARTITIONER.all()) {
+            for (var partition : LmdbTestStore.PARTITIONER.all()) {
                 Key after = null;
                 do {
-                    Page<Scan.Entry, Key> page = shop.scan(new Scan(partition, after, 3, 1 << 20));
+                    Page<Scan.Entry, Key> page = store.scan(new Scan(partition, after, 3, 1 << 20));
                     scanned += page.entries().size();
                     after = page.resumeAfter();
                 } while (after != null);
                 byte[] afterKey = null;
                 do {
                     Page<byte[], byte[]> page =
-                            shop.scan(new Listing(partition, "shop", bytes("k"), afterKey, 2));
+                            store.scan(new Listing(partition, "shop", bytes("k"), afterKey, 2));
                     page.entries()
                             .forEach(key -> listed.add(new String(key, StandardCharsets.UTF_8)));
                     afterKey = page.resumeAfter();
@@ -104,8 +109,8 @@ final class LmdbEngineTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String textOf(RecordLookup held) {
-        Content content = (Content) held.siblings().values().getFirst().value();
+    private static String textOf(RecordLookup lookup) {
+        Content content = (Content) lookup.siblings().values().getFirst().value();
         return new String(content.bytes(), StandardCharsets.UTF_8);
     }
 }

@@ -10,7 +10,7 @@ import coterie.storage.StorageEngine;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.Durability;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class LmdbHarness implements EngineHarness {
 
     private final StorageSettings settings;
     private final Random random = new Random(42);
-    private final LinkedBlockingQueue<Runnable> posted = new LinkedBlockingQueue<>();
+    private final LinkedBlockingQueue<Runnable> postedTasks = new LinkedBlockingQueue<>();
     private final Path directory;
     private long capacityBytes;
     private LmdbShard shard;
@@ -52,18 +52,18 @@ final class LmdbHarness implements EngineHarness {
                         .withReserveBytes(RESERVE_BYTES)
                         .withQueue(bounds.queuedUpdates(), 64L << 20)
                         .withDurability(durability, interval)
-                        .withHintBytes(bounds.hintBytes());
+                        .withMaxHintBytes(bounds.hintBytes());
         shard = open();
     }
 
     private LmdbShard open() {
-        long most = capacityBytes + RESERVE_BYTES + Inside.HEADROOM_BYTES;
+        long maxMapBytes = capacityBytes + RESERVE_BYTES + EngineInternals.HEADROOM_BYTES;
         try {
             return LmdbShard.open(
                     directory,
                     PARTITIONER,
                     this::post,
-                    settings.withMap(1 << 20, most),
+                    settings.withMapSize(1 << 20, maxMapBytes),
                     new Semaphore(1),
                     () -> wallMillis,
                     random);
@@ -73,7 +73,7 @@ final class LmdbHarness implements EngineHarness {
     }
 
     private void post(Runnable task) {
-        posted.add(task);
+        postedTasks.add(task);
     }
 
     @Override
@@ -83,10 +83,11 @@ final class LmdbHarness implements EngineHarness {
 
     @Override
     public void runUntil(BooleanSupplier done) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!done.getAsBoolean()) {
             try {
-                Runnable task = posted.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+                Runnable task =
+                        postedTasks.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
                 assertThat(task).as("nothing more happens").isNotNull();
                 onMailbox = true;
                 task.run();
@@ -104,17 +105,17 @@ final class LmdbHarness implements EngineHarness {
     }
 
     @Override
-    public void whileWriterIsBusy(Runnable task) {
-        Inside.holdingQueue(shard.engine(), task);
+    public void withWriterBlocked(Runnable task) {
+        EngineInternals.runWithQueueLocked(shard.engine(), task);
     }
 
     @Override
     public void restart() {
-        shut();
+        closeEngine();
         shard = open();
     }
 
-    private void shut() {
+    private void closeEngine() {
         boolean[] done = new boolean[1];
         shard.engine().close(() -> done[0] = true);
         runUntil(() -> done[0]);
@@ -125,60 +126,60 @@ final class LmdbHarness implements EngineHarness {
         if (settings.durability() == Durability.ASYNC) {
             restart(); // it may forget what is not synced, and the contract does not
         }
-        shard.abandon();
-        posted.clear();
+        shard.simulateCrash();
+        postedTasks.clear();
         shard = open();
     }
 
     /** So that a table of LMDB holds it, not the log alone. */
-    private void commitAll() {
+    private void flushToLmdb() {
         restart();
     }
 
     @Override
-    public void damage(Key key) {
-        commitAll();
+    public void corruptRecord(Key key) {
+        flushToLmdb();
         Output out = new Output();
         KeyCodec.encodeRecordKey(out, PARTITIONER.of(key), key);
-        shard.tables().damage(ShardTable.RECORDS, out.toBytes());
+        shard.tables().corruptRow(ShardTable.RECORDS, out.toBytes());
     }
 
     @Override
-    public void damageHint(NodeId target, Key key) {
-        commitAll();
+    public void corruptHint(NodeId target, Key key) {
+        flushToLmdb();
         Output out = new Output();
         KeyCodec.encodeHintKey(out, target, key);
-        shard.tables().damage(ShardTable.HINTS, out.toBytes());
+        shard.tables().corruptRow(ShardTable.HINTS, out.toBytes());
     }
 
     @Override
-    public void damageHintOrder(NodeId target, long order) {
-        commitAll();
+    public void corruptHintOrderRow(NodeId target, long order) {
+        flushToLmdb();
         Output out = new Output();
         KeyCodec.encodeHintOrderKey(out, target, order);
-        shard.tables().damage(ShardTable.HINT_ORDER, out.toBytes());
+        shard.tables().corruptRow(ShardTable.HINT_ORDER, out.toBytes());
     }
 
     @Override
-    public void damageCell(PartitionId partition, @Nullable Key key) {
-        commitAll();
+    public void corruptRegisterRow(PartitionId partition, @Nullable Key key) {
+        flushToLmdb();
         Output out = new Output();
         if (key == null) {
             out.u16(partition.value());
         } else {
             KeyCodec.encodeRecordKey(out, partition, key);
         }
-        shard.tables().damage(ShardTable.CELLS, out.toBytes());
+        shard.tables().corruptRow(ShardTable.REGISTERS, out.toBytes());
     }
 
     @Override
-    public void wallMillis(long millis) {
+    public void setWallMillis(long millis) {
         wallMillis = millis;
     }
 
     @Override
-    public void makeRoom() {
-        shut();
+    public void expandDisk() {
+        closeEngine();
         capacityBytes = 1L << 30;
         shard = open();
     }
@@ -187,7 +188,7 @@ final class LmdbHarness implements EngineHarness {
     public void close() {
         if (!closed) {
             closed = true;
-            shut();
+            closeEngine();
         }
     }
 }

@@ -22,7 +22,7 @@ import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Durability;
 import coterie.storage.core.Engine;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
@@ -40,120 +40,126 @@ final class LmdbSideTableTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
     private static final NodeId N2 = new NodeId("n2");
-    private static final Key KEY = Shop.key("apple");
+    private static final Key KEY = LmdbTestStore.key("apple");
     private static final Slot.Hint HINT = new Slot.Hint(N2, KEY);
-    private static final PendingRepair OWED =
-            new PendingRepair(Shop.PARTITIONER.of(KEY), N2, PendingRepair.Reason.MISSED_HINT);
+    private static final PendingRepair PENDING_REPAIR =
+            new PendingRepair(
+                    LmdbTestStore.PARTITIONER.of(KEY), N2, PendingRepair.Reason.MISSED_HINT);
 
     @TempDir Path directory;
 
-    private Shop open(StorageSettings settings) throws IOException {
-        return new Shop(directory, settings, new Random(7));
+    private LmdbTestStore open(StorageSettings settings) throws IOException {
+        return new LmdbTestStore(directory, settings, new Random(7));
     }
 
-    private static UpdateOutcome update(Shop shop, Slot slot, Update update) {
+    private static UpdateOutcome update(LmdbTestStore store, Slot slot, Update update) {
         CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
-        shop.engine.update(slot, update, outcome::complete);
+        store.engine.update(slot, update, outcome::complete);
         return outcome.join();
     }
 
-    private static void change(Shop shop, PendingRepairChange change) {
+    private static void updatePendingRepairs(LmdbTestStore store, PendingRepairChange change) {
         CompletableFuture<Boolean> durable = new CompletableFuture<>();
-        shop.engine.change(change, () -> durable.complete(true));
+        store.engine.updatePendingRepairs(change, () -> durable.complete(true));
         durable.join();
     }
 
-    private static RecordLookup readWithHints(Shop shop) {
-        CompletableFuture<RecordLookup> held = new CompletableFuture<>();
-        shop.engine.readWithHints(KEY, held::complete);
-        return held.join();
+    private static RecordLookup readWithHints(LmdbTestStore store) {
+        CompletableFuture<RecordLookup> lookup = new CompletableFuture<>();
+        store.engine.readWithHints(KEY, lookup::complete);
+        return lookup.join();
     }
 
-    private static List<HintScan.Entry> hints(Shop shop) {
+    private static List<HintScan.Entry> hints(LmdbTestStore store) {
         CompletableFuture<Page<HintScan.Entry, Long>> page = new CompletableFuture<>();
-        shop.engine.scan(new HintScan(N2, 0, 100, 1 << 20), page::complete);
+        store.engine.scan(new HintScan(N2, 0, 100, 1 << 20), page::complete);
         return page.join().entries();
     }
 
-    private static List<TombstoneScan.Entry> tombstones(Shop shop) {
+    private static List<TombstoneScan.Entry> tombstones(LmdbTestStore store) {
         CompletableFuture<Page<TombstoneScan.Entry, Key>> page = new CompletableFuture<>();
-        shop.engine.scan(new TombstoneScan(Shop.PARTITIONER.of(KEY), null, 10), page::complete);
+        store.engine.scan(
+                new TombstoneScan(LmdbTestStore.PARTITIONER.of(KEY), null, 10), page::complete);
         return page.join().entries();
     }
 
     @Test
-    void anAsyncHintIsReadWhenItIsAcknowledgedAndShownForDeliveryOnceItIsDurable()
-            throws IOException {
-        StorageSettings hourly = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
-        try (Shop shop = open(hourly)) {
-            update(shop, HINT, Shop.put("red"));
-            assertThat(readWithHints(shop).siblings().values()).hasSize(1);
-            assertThat(shop.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
-            assertThat(hints(shop)).isEmpty();
+    void asyncHintIsReadableWhenAcknowledgedButDeliverableOnlyWhenDurable() throws IOException {
+        StorageSettings hourlySync = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
+        try (LmdbTestStore store = open(hourlySync)) {
+            update(store, HINT, LmdbTestStore.put("red"));
+            assertThat(readWithHints(store).siblings().values()).hasSize(1);
+            assertThat(store.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
+            assertThat(hints(store)).isEmpty();
         }
-        try (Shop shop = open(hourly)) {
-            StoredRecord kept = hints(shop).getFirst().hint().record();
-            update(shop, HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, kept)));
-            assertThat(readWithHints(shop)).isEqualTo(RecordLookup.Missing.MISSING);
+        try (LmdbTestStore store = open(hourlySync)) {
+            StoredRecord hintRecord = hints(store).getFirst().hint().record();
+            update(store, HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, hintRecord)));
+            assertThat(readWithHints(store)).isEqualTo(RecordLookup.Missing.MISSING);
         }
-        try (Shop shop = open(hourly)) {
-            assertThat(hints(shop)).isEmpty();
+        try (LmdbTestStore store = open(hourlySync)) {
+            assertThat(hints(store)).isEmpty();
         }
     }
 
     @Test
-    void aWriteOfAnAsyncIntervalAndItsHintAreReadTogether() throws IOException {
-        StorageSettings hourly = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
-        CoordinatedWrite write = Shop.put("red");
-        try (Shop shop = open(hourly)) {
-            CompletableFuture<UpdateOutcome> ended = new CompletableFuture<>();
-            shop.engine.update(
+    void unsyncedAsyncWriteAndItsHintAreReadTogether() throws IOException {
+        StorageSettings hourlySync = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
+        CoordinatedWrite write = LmdbTestStore.put("red");
+        try (LmdbTestStore store = open(hourlySync)) {
+            CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
+            store.engine.update(
                     List.of(
-                            new CommitStep(new Slot.Own(KEY), write, ended::complete),
+                            new CommitStep(new Slot.LocalReplica(KEY), write, outcome::complete),
                             new CommitStep(HINT, new StoreWriteAsHint(write), _ -> {})));
-            ended.join();
-            assertThat(readWithHints(shop)).isEqualTo(shop.read(KEY));
+            outcome.join();
+            assertThat(readWithHints(store)).isEqualTo(store.read(KEY));
         }
     }
 
     @Test
-    void aShardWhoseStateIsDamagedGivesNoNumberAgainAndCountsAsStartedEmpty() throws IOException {
-        long noted;
+    void shardWithCorruptStateReusesNoSequenceNumberAndReportsPossibleDataLoss()
+            throws IOException {
+        long repairCommit;
         long order;
-        try (Shop shop = open(SETTINGS)) {
-            change(shop, new PendingRepairChange.AcknowledgeStart(List.of()));
-            update(shop, HINT, Shop.put("red"));
-            order = hints(shop).getFirst().hint().order();
-            shop.update(Shop.key("pear"), Shop.put("x"));
-            shop.update(KEY, Shop.delete());
-            change(shop, new PendingRepairChange.Note(OWED));
-            noted = Objects.requireNonNull(shop.engine.owed().get(OWED));
-            assertThat(shop.engine.startedEmpty()).isFalse();
-            shop.shard.tables().damage(ShardTable.SHARD, Inside.STATE_KEY);
-            shop.shard.abandon();
+        try (LmdbTestStore store = open(SETTINGS)) {
+            updatePendingRepairs(store, new PendingRepairChange.AcknowledgeDataLoss(List.of()));
+            update(store, HINT, LmdbTestStore.put("red"));
+            order = hints(store).getFirst().hint().order();
+            store.update(LmdbTestStore.key("pear"), LmdbTestStore.put("x"));
+            store.update(KEY, LmdbTestStore.delete());
+            updatePendingRepairs(store, new PendingRepairChange.MarkPending(PENDING_REPAIR));
+            repairCommit =
+                    Objects.requireNonNull(store.engine.pendingRepairs().get(PENDING_REPAIR));
+            assertThat(store.engine.mayHaveLostData()).isFalse();
+            store.shard.tables().corruptRow(ShardTable.SHARD, EngineInternals.STATE_KEY);
+            store.shard.simulateCrash();
         }
-        try (Shop shop = open(SETTINGS)) {
-            assertThat(shop.engine.startedEmpty()).isTrue();
-            long tombstone = tombstones(shop).getFirst().commit();
-            change(shop, new PendingRepairChange.Note(OWED));
-            assertThat(shop.engine.owed().get(OWED)).isGreaterThan(Math.max(noted, tombstone));
-            Key other = Shop.key("pear");
-            update(shop, new Slot.Hint(N2, other), Shop.put("x"));
-            assertThat(hints(shop)).extracting(HintScan.Entry::key).containsExactly(KEY, other);
-            assertThat(hints(shop).getLast().hint().order()).isGreaterThan(order);
+        try (LmdbTestStore store = open(SETTINGS)) {
+            assertThat(store.engine.mayHaveLostData()).isTrue();
+            long tombstoneCommit = tombstones(store).getFirst().commit();
+            updatePendingRepairs(store, new PendingRepairChange.MarkPending(PENDING_REPAIR));
+            assertThat(store.engine.pendingRepairs().get(PENDING_REPAIR))
+                    .isGreaterThan(Math.max(repairCommit, tombstoneCommit));
+            Key other = LmdbTestStore.key("pear");
+            update(store, new Slot.Hint(N2, other), LmdbTestStore.put("x"));
+            assertThat(hints(store)).extracting(HintScan.Entry::key).containsExactly(KEY, other);
+            assertThat(hints(store).getLast().hint().order()).isGreaterThan(order);
         }
     }
 
     @Test
-    void theBoundOfATargetsHintsIsSharedOutAmongTheShards() throws IOException {
+    void hintLimitPerTargetIsDividedAmongShards() throws IOException {
         NodeId node = new NodeId("n1");
-        ClusterId cluster = ClusterId.of(List.of(node), Shop.PARTITIONER.partitions());
-        StorageSettings two = StorageSettings.defaults(2).withReserveBytes(0).withHintBytes(4_000);
+        ClusterId cluster = ClusterId.of(List.of(node), LmdbTestStore.PARTITIONER.partitions());
+        StorageSettings twoShards =
+                StorageSettings.defaults(2).withReserveBytes(0).withMaxHintBytes(4_000);
         try (DataDirectory data =
-                DataDirectory.open(directory.resolve("data"), cluster, node, two)) {
-            Engine engine = data.openShard(0, Shop.PARTITIONER, Runnable::run);
-            assertThat(updated(engine, Shop.put(1_000))).isInstanceOf(UpdateOutcome.Durable.class);
-            assertThat(updated(engine, Shop.put(1_000)))
+                DataDirectory.open(directory.resolve("data"), cluster, node, twoShards)) {
+            Engine engine = data.openShard(0, LmdbTestStore.PARTITIONER, Runnable::run);
+            assertThat(updateHint(engine, LmdbTestStore.put(1_000)))
+                    .isInstanceOf(UpdateOutcome.Durable.class);
+            assertThat(updateHint(engine, LmdbTestStore.put(1_000)))
                     .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.FULL));
             CompletableFuture<Boolean> closed = new CompletableFuture<>();
             engine.close(() -> closed.complete(true));
@@ -161,7 +167,7 @@ final class LmdbSideTableTest {
         }
     }
 
-    private static UpdateOutcome updated(Engine engine, Update update) {
+    private static UpdateOutcome updateHint(Engine engine, Update update) {
         CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
         engine.update(HINT, update, outcome::complete);
         return outcome.join();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.version.Content;
 import java.io.IOException;
@@ -24,10 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** What may gather in the log and in memory before LMDB has taken it over. */
 final class LogLimitsTest {
 
-    private static final long OVERLAY_BYTES = 1 << 20;
+    private static final long MEMTABLE_BYTES = 1 << 20;
     private static final int VALUE_BYTES = 100_000;
     private static final StorageSettings SETTINGS =
-            StorageSettings.defaults(1).withReserveBytes(0).withOverlayBytes(OVERLAY_BYTES);
+            StorageSettings.defaults(1).withReserveBytes(0).withMemtableBytes(MEMTABLE_BYTES);
 
     @TempDir Path directory;
 
@@ -48,12 +48,14 @@ final class LogLimitsTest {
     }
 
     @Test
-    void aHotKeyFillsTheLogNoFurtherThanItsBound() throws IOException {
-        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
+    void hotKeyDoesNotGrowLogBeyondItsLimit() throws IOException {
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
             long written = 0;
-            long bound = 2 * Inside.LOG_FACTOR * OVERLAY_BYTES + 2 * LogFolder.SEGMENT_BYTES;
+            long bound =
+                    2 * EngineInternals.LOG_TO_MEMTABLE_RATIO * MEMTABLE_BYTES
+                            + 2 * LogDirectory.SEGMENT_BYTES;
             while (written < 4 * bound) {
-                assertThat(shop.update(Shop.key("hot"), Shop.replace(content())))
+                assertThat(store.update(LmdbTestStore.key("hot"), LmdbTestStore.replace(content())))
                         .isInstanceOf(UpdateOutcome.Durable.class);
                 written += VALUE_BYTES;
                 assertThat(logBytes()).isLessThanOrEqualTo(bound);
@@ -65,8 +67,8 @@ final class LogLimitsTest {
      * LMDB takes over the first part when it is four fifths of the bound or more, and then all
      * waits.
      */
-    private static long surelyGathers(long overlayBytes) {
-        return overlayBytes * 4 / 5 + overlayBytes;
+    private static long minBytesBeforeWritesBlock(long memtableBytes) {
+        return memtableBytes * 4 / 5 + memtableBytes;
     }
 
     private static Content content() {
@@ -74,30 +76,31 @@ final class LogLimitsTest {
     }
 
     @Test
-    void noMoreGathersInMemoryThanTwiceTheBoundAndThenWritesWait() throws Exception {
-        CountDownLatch hold = new CountDownLatch(1);
-        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
-            shop.shard.threads().beforeCommits(() -> await(hold));
+    void writesBlockWhenUnflushedBytesReachTwiceTheMemtableLimit() throws Exception {
+        CountDownLatch flushLatch = new CountDownLatch(1);
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
+            store.shard.threads().runOnCommitThread(() -> await(flushLatch));
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             for (int i = 0; !isWaitingForLmdb(); i++) {
                 CompletableFuture<UpdateOutcome> outcome =
-                        shop.begin(Shop.key("k" + i), Shop.put(VALUE_BYTES));
+                        store.updateAsync(
+                                LmdbTestStore.key("k" + i), LmdbTestStore.put(VALUE_BYTES));
                 outcomes.add(outcome);
                 while (!outcome.isDone() && !isWaitingForLmdb()) {
                     Thread.onSpinWait();
                 }
             }
-            long group = VALUE_BYTES + 1_000;
-            assertThat(Inside.waitingBytes(shop.engine))
-                    .isGreaterThanOrEqualTo(surelyGathers(OVERLAY_BYTES))
-                    .isLessThan(2 * OVERLAY_BYTES + 2 * group);
-            assertThat(shop.read(Shop.key("k0")).siblings().values()).hasSize(1);
-            CompletableFuture<UpdateOutcome> waiting =
-                    shop.begin(Shop.key("waiting"), Shop.put(VALUE_BYTES));
-            assertThat(waiting).isNotDone();
-            hold.countDown();
-            outcomes.add(waiting);
-            assertThat(outcomes).allMatch(one -> one.join() instanceof UpdateOutcome.Durable);
+            long groupBytes = VALUE_BYTES + 1_000;
+            assertThat(EngineInternals.unflushedBytes(store.engine))
+                    .isGreaterThanOrEqualTo(minBytesBeforeWritesBlock(MEMTABLE_BYTES))
+                    .isLessThan(2 * MEMTABLE_BYTES + 2 * groupBytes);
+            assertThat(store.read(LmdbTestStore.key("k0")).siblings().values()).hasSize(1);
+            CompletableFuture<UpdateOutcome> blockedWrite =
+                    store.updateAsync(LmdbTestStore.key("waiting"), LmdbTestStore.put(VALUE_BYTES));
+            assertThat(blockedWrite).isNotDone();
+            flushLatch.countDown();
+            outcomes.add(blockedWrite);
+            assertThat(outcomes).allMatch(future -> future.join() instanceof UpdateOutcome.Durable);
         }
     }
 
@@ -106,28 +109,31 @@ final class LogLimitsTest {
      * it.
      */
     @Test
-    void whatIsOnItsWayIntoLmdbIsInTheLogStill() throws Exception {
-        CountDownLatch hold = new CountDownLatch(1);
+    void writesBeingFlushedAreStillRecoverableFromLog() throws Exception {
+        CountDownLatch flushLatch = new CountDownLatch(1);
         Path copy = directory.resolve("copy");
         List<String> acknowledged = new ArrayList<>();
-        StorageSettings larger = SETTINGS.withOverlayBytes(2 * LogFolder.SEGMENT_BYTES);
-        try (Shop shop = new Shop(directory.resolve("shard"), larger, new Random(1))) {
-            shop.shard.threads().beforeCommits(() -> await(hold));
-            long enough = surelyGathers(larger.overlayBytes()) - 3 * VALUE_BYTES;
-            while (Inside.waitingBytes(shop.engine) < enough) {
+        StorageSettings settings = SETTINGS.withMemtableBytes(2 * LogDirectory.SEGMENT_BYTES);
+        try (LmdbTestStore store =
+                new LmdbTestStore(directory.resolve("shard"), settings, new Random(1))) {
+            store.shard.threads().runOnCommitThread(() -> await(flushLatch));
+            long targetBytes =
+                    minBytesBeforeWritesBlock(settings.memtableBytes()) - 3 * VALUE_BYTES;
+            while (EngineInternals.unflushedBytes(store.engine) < targetBytes) {
                 String name = "k" + acknowledged.size();
-                assertThat(shop.update(Shop.key(name), Shop.put(VALUE_BYTES)))
+                assertThat(store.update(LmdbTestStore.key(name), LmdbTestStore.put(VALUE_BYTES)))
                         .isInstanceOf(UpdateOutcome.Durable.class);
                 acknowledged.add(name);
             }
             copy(directory.resolve("shard"), copy);
-            hold.countDown();
+            flushLatch.countDown();
         }
-        try (Shop shop = new Shop(copy, larger, new Random(2))) {
+        try (LmdbTestStore store = new LmdbTestStore(copy, settings, new Random(2))) {
             assertThat(acknowledged)
                     .hasSizeGreaterThan(100)
-                    .allMatch(name -> shop.read(Shop.key(name)) instanceof RecordLookup.Found);
-            assertThat(shop.engine.statistics().damagedRecords()).isZero();
+                    .allMatch(name ->
+                            store.read(LmdbTestStore.key(name)) instanceof RecordLookup.Found);
+            assertThat(store.engine.statistics().corruptRecords()).isZero();
         }
     }
 
@@ -154,7 +160,7 @@ final class LogLimitsTest {
                 .filter(thread -> thread.getKey().getName().equals(writer))
                 .flatMap(thread -> Arrays.stream(thread.getValue()))
                 .anyMatch(frame ->
-                        frame.getClassName().equals(Inside.DRAIN)
-                                && frame.getMethodName().equals("await"));
+                        frame.getClassName().equals(EngineInternals.FLUSHER_CLASS_NAME)
+                                && frame.getMethodName().equals("awaitFlush"));
     }
 }

@@ -11,10 +11,10 @@ import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.core.TreeUpdater;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
@@ -52,7 +52,7 @@ final class LogModelTest {
     @TempDir Path directory;
 
     @Test
-    void whateverHappensNothingAcknowledgedIsLostAndAllViewsAgree() {
+    void randomOperationsAndCrashesLoseNoAcknowledgedWrite() {
         Property.forAll(8, Gen.longs(), seed -> new Run(seed, directory.resolve("s" + seed)).run());
     }
 
@@ -71,62 +71,66 @@ final class LogModelTest {
         void run() throws IOException {
             boolean crashed = true;
             for (int round = 0; round < ROUNDS; round++) {
-                Shop shop = new Shop(path, SETTINGS, random);
-                shop.engine.keepIncarnation();
-                assertThat(incarnations.add(shop.engine.incarnation()))
+                LmdbTestStore store = new LmdbTestStore(path, SETTINGS, random);
+                store.engine.keepIncarnation();
+                assertThat(incarnations.add(store.engine.incarnation()))
                         .as("a new incarnation, if and only if the last one may have forgotten")
                         .isEqualTo(crashed);
-                check(shop);
+                assertMatchesModel(store);
                 for (int step = 0; step < STEPS; step++) {
-                    step(shop);
+                    step(store);
                 }
-                check(shop);
+                assertMatchesModel(store);
                 crashed = random.nextInt(4) > 0;
                 if (crashed) {
-                    shop.shard.abandon();
-                    shop.mailbox.shutdown();
-                    spoilWhatWasNeverSynced();
+                    store.shard.simulateCrash();
+                    store.mailbox.shutdown();
+                    addTornLogEntries();
                 } else {
-                    shop.close();
+                    store.close();
                 }
             }
         }
 
-        private void step(Shop shop) {
+        private void step(LmdbTestStore store) {
             switch (random.nextInt(12)) {
-                case 0 -> Inside.wantDrain(shop.engine);
-                case 1 -> shop.drain();
-                case 2 -> group(shop);
-                default -> write(shop, "k" + random.nextInt(KEYS)).join();
+                case 0 -> EngineInternals.requestFlush(store.engine);
+                case 1 -> store.flush();
+                case 2 -> writeBatch(store);
+                default -> write(store, "k" + random.nextInt(KEYS)).join();
             }
         }
 
-        private void group(Shop shop) {
+        private void writeBatch(LmdbTestStore store) {
             List<CompletableFuture<?>> outcomes = new ArrayList<>();
             for (int i = random.nextInt(1, 20); i > 0; i--) {
-                outcomes.add(write(shop, "k" + random.nextInt(KEYS)));
+                outcomes.add(write(store, "k" + random.nextInt(KEYS)));
             }
             outcomes.forEach(CompletableFuture::join);
         }
 
         /** Supersedes all that is there: updates are applied in the order in which they come. */
-        private CompletableFuture<?> write(Shop shop, String name) {
+        private CompletableFuture<?> write(LmdbTestStore store, String name) {
             CompletableFuture<UpdateOutcome> outcome;
             if (random.nextInt(4) == 0) {
-                outcome = shop.begin(Shop.key(name), Shop.replace(Tombstone.TOMBSTONE));
+                outcome =
+                        store.updateAsync(
+                                LmdbTestStore.key(name),
+                                LmdbTestStore.replace(Tombstone.TOMBSTONE));
                 model.remove(name);
             } else {
                 String text = name + " " + random.nextInt() + "x".repeat(random.nextInt(6_000));
                 Content content = new Content("a/b", text.getBytes(StandardCharsets.UTF_8));
-                outcome = shop.begin(Shop.key(name), Shop.replace(content));
+                outcome =
+                        store.updateAsync(LmdbTestStore.key(name), LmdbTestStore.replace(content));
                 model.put(name, text);
             }
             return outcome.thenAccept(
-                    was -> assertThat(was).isInstanceOf(UpdateOutcome.Durable.class));
+                    result -> assertThat(result).isInstanceOf(UpdateOutcome.Durable.class));
         }
 
         /** What a crash may leave behind the last entry: the beginning of one, or of anything. */
-        private void spoilWhatWasNeverSynced() throws IOException {
+        private void addTornLogEntries() throws IOException {
             List<Path> segments;
             try (Stream<Path> files = Files.list(path)) {
                 segments =
@@ -136,101 +140,105 @@ final class LogModelTest {
             }
             for (Path segment : segments) {
                 byte[] bytes = Files.readAllBytes(segment);
-                int free = bytes.length / 2;
+                int unusedOffset = bytes.length / 2;
                 byte[] torn = Arrays.copyOf(bytes, random.nextInt(1, 8_192));
-                System.arraycopy(torn, 0, bytes, free, torn.length);
+                System.arraycopy(torn, 0, bytes, unusedOffset, torn.length);
                 if (torn.length > 100) {
-                    bytes[free + torn.length / 2] ^= 1;
+                    bytes[unusedOffset + torn.length / 2] ^= 1;
                 }
                 Files.write(segment, bytes);
             }
         }
 
-        private void check(Shop shop) {
-            Map<String, String> read = new TreeMap<>();
+        private void assertMatchesModel(LmdbTestStore store) {
+            Map<String, String> readValues = new TreeMap<>();
             for (int i = 0; i < KEYS; i++) {
-                note(read, "k" + i, shop.read(Shop.key("k" + i)));
+                collectValues(readValues, "k" + i, store.read(LmdbTestStore.key("k" + i)));
             }
-            assertThat(read).isEqualTo(model);
+            assertThat(readValues).isEqualTo(model);
             Map<String, String> scanned = new TreeMap<>();
             List<String> listed = new ArrayList<>();
             int records = 0;
-            for (PartitionId partition : Shop.PARTITIONER.all()) {
-                List<Scan.Entry> entries = scan(shop, partition);
-                entries.forEach(entry -> note(scanned, nameOf(entry.key()), entry.held()));
-                list(shop, partition).forEach(key -> listed.add(nameOf(key)));
-                checkTree(shop, partition, entries);
+            for (PartitionId partition : LmdbTestStore.PARTITIONER.all()) {
+                List<Scan.Entry> entries = scan(store, partition);
+                entries.forEach(
+                        entry -> collectValues(scanned, nameOf(entry.key()), entry.lookup()));
+                list(store, partition).forEach(key -> listed.add(nameOf(key)));
+                checkTree(store, partition, entries);
                 records += entries.size();
             }
             assertThat(scanned).isEqualTo(model);
             assertThat(listed).containsExactlyInAnyOrderElementsOf(model.keySet());
-            assertThat(shop.engine.statistics().keys()).isEqualTo(records);
+            assertThat(store.engine.statistics().keys()).isEqualTo(records);
         }
 
         private static String nameOf(Key key) {
             return new String(key.bytes(), StandardCharsets.UTF_8);
         }
 
-        private static void note(Map<String, String> map, String name, RecordLookup held) {
-            for (var sibling : held.siblings().values()) {
+        private static void collectValues(
+                Map<String, String> map, String name, RecordLookup current) {
+            for (var sibling : current.siblings().values()) {
                 if (sibling.value() instanceof Content content) {
                     map.merge(
                             name,
                             new String(content.bytes(), StandardCharsets.UTF_8),
-                            (one, other) -> one + " beside " + other);
+                            (first, second) -> first + " beside " + second);
                 }
             }
         }
 
-        private List<Scan.Entry> scan(Shop shop, PartitionId partition) {
+        private List<Scan.Entry> scan(LmdbTestStore store, PartitionId partition) {
             List<Scan.Entry> entries = new ArrayList<>();
             Key after = null;
             do {
-                int most = random.nextInt(1, 10);
-                Page<Scan.Entry, Key> page = shop.scan(new Scan(partition, after, most, 1 << 20));
+                int pageSize = random.nextInt(1, 10);
+                Page<Scan.Entry, Key> page =
+                        store.scan(new Scan(partition, after, pageSize, 1 << 20));
                 entries.addAll(page.entries());
                 after = page.resumeAfter();
             } while (after != null);
             return entries;
         }
 
-        private List<Key> list(Shop shop, PartitionId partition) {
+        private List<Key> list(LmdbTestStore store, PartitionId partition) {
             List<Key> keys = new ArrayList<>();
             byte[] after = null;
             do {
-                int most = random.nextInt(1, 10);
+                int pageSize = random.nextInt(1, 10);
                 Page<byte[], byte[]> page =
-                        shop.scan(new Listing(partition, "shop", new byte[0], after, most));
+                        store.scan(new Listing(partition, "shop", new byte[0], after, pageSize));
                 page.entries().forEach(key -> keys.add(Key.of("shop", key)));
                 after = page.resumeAfter();
             } while (after != null);
             return keys;
         }
 
-        private static void checkTree(Shop shop, PartitionId partition, List<Scan.Entry> entries) {
-            int last = new TreeShape(Shop.PARTITIONER).leaves() - 1;
+        private static void checkTree(
+                LmdbTestStore store, PartitionId partition, List<Scan.Entry> entries) {
+            int lastLeaf = new TreeShape(LmdbTestStore.PARTITIONER).leafCount() - 1;
             Rehash rehash =
                     new Rehash(
                             partition,
-                            new LeafRun(0, 0, last),
+                            new LeafSpan(0, 0, lastLeaf),
                             false,
                             Rehash.MAX_RECORDS,
                             Rehash.MAX_BYTES);
-            CompletableFuture<Rehash.Step> step = new CompletableFuture<>();
+            CompletableFuture<Rehash.StepResult> step = new CompletableFuture<>();
             do {
                 step = new CompletableFuture<>();
-                shop.engine.rehash(rehash, step::complete);
-            } while (step.join().untrusted() > 0);
+                store.engine.rehash(rehash, step::complete);
+            } while (step.join().untrustedLeafCount() > 0);
             CompletableFuture<TreeView> view = new CompletableFuture<>();
-            shop.engine.tree(TreeQuery.root(partition, 1), view::complete);
-            TreeUpdater expected = new TreeUpdater(Shop.PARTITIONER, true);
+            store.engine.readTreeNode(TreeQuery.root(partition, 1), view::complete);
+            TreeUpdater expected = new TreeUpdater(LmdbTestStore.PARTITIONER, true);
             for (Scan.Entry entry : entries) {
-                RecordLookup.Found found = (RecordLookup.Found) entry.held();
-                expected.changed(entry.key(), null, false, found.record());
+                RecordLookup.Found found = (RecordLookup.Found) entry.lookup();
+                expected.onRecordChanged(entry.key(), null, false, found.record());
             }
             assertThat(view.join().trusted()).isTrue();
-            assertThat(view.join().own())
-                    .isEqualTo(expected.view(TreeQuery.root(partition, 1), 0).own());
+            assertThat(view.join().digest())
+                    .isEqualTo(expected.view(TreeQuery.root(partition, 1), 0).digest());
         }
     }
 }

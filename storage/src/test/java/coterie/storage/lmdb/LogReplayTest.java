@@ -4,17 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.Cell;
-import coterie.storage.CellListener;
-import coterie.storage.CellUpdate;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.MalformedException;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.log.CommitLog;
-import coterie.storage.log.Tail;
+import coterie.storage.log.LogTail;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,229 +40,232 @@ final class LogReplayTest {
 
     @TempDir Path directory;
 
-    private Path shard() {
+    private Path shardDirectory() {
         return directory.resolve("shard");
     }
 
-    private Path copy() {
+    private Path copyDirectory() {
         return directory.resolve("copy");
     }
 
-    private Shop open(Path path) throws IOException {
-        return new Shop(path, SETTINGS, new Random());
+    private LmdbTestStore open(Path path) throws IOException {
+        return new LmdbTestStore(path, SETTINGS, new Random());
     }
 
-    private static void put(Shop shop, String name) {
-        assertThat(shop.update(Shop.key(name), Shop.put(name)))
+    private static void put(LmdbTestStore store, String name) {
+        assertThat(store.update(LmdbTestStore.key(name), LmdbTestStore.put(name)))
                 .isInstanceOf(UpdateOutcome.Durable.class);
     }
 
-    private static boolean isThere(Shop shop, String name) {
-        RecordLookup held = shop.read(Shop.key(name));
-        return held instanceof RecordLookup.Found && held.siblings().values().size() == 1;
+    private static boolean hasKey(LmdbTestStore store, String name) {
+        RecordLookup current = store.read(LmdbTestStore.key(name));
+        return current instanceof RecordLookup.Found && current.siblings().values().size() == 1;
     }
 
     private void copyShard() throws IOException {
-        if (Files.exists(copy())) {
-            try (Stream<Path> files = Files.list(copy())) {
+        if (Files.exists(copyDirectory())) {
+            try (Stream<Path> files = Files.list(copyDirectory())) {
                 for (Path file : files.toList()) {
                     Files.delete(file);
                 }
             }
         }
-        Files.createDirectories(copy());
-        try (Stream<Path> files = Files.list(shard())) {
+        Files.createDirectories(copyDirectory());
+        try (Stream<Path> files = Files.list(shardDirectory())) {
             for (Path file : files.toList()) {
-                Files.copy(file, copy().resolve(file.getFileName()));
+                Files.copy(file, copyDirectory().resolve(file.getFileName()));
             }
         }
     }
 
-    private void alter(int at, int bit) throws IOException {
-        byte[] bytes = Files.readAllBytes(copy().resolve(LOG));
-        bytes[at] ^= (byte) (1 << bit);
-        Files.write(copy().resolve(LOG), bytes);
+    private void flipLogBit(int offset, int bit) throws IOException {
+        byte[] bytes = Files.readAllBytes(copyDirectory().resolve(LOG));
+        bytes[offset] ^= (byte) (1 << bit);
+        Files.write(copyDirectory().resolve(LOG), bytes);
     }
 
     /** Three writes, of which the last takes up one page of the log from here on. */
-    private int threeWritesAndACrash() throws IOException {
-        Shop shop = open(shard());
-        put(shop, "apple");
-        put(shop, "pear");
-        put(shop, "plum");
-        shop.shard.abandon();
+    private int writeThreeKeysAndCrash() throws IOException {
+        LmdbTestStore store = open(shardDirectory());
+        put(store, "apple");
+        put(store, "pear");
+        put(store, "plum");
+        store.shard.simulateCrash();
         return 2 * 4096;
     }
 
     @Test
-    void everythingAcknowledgedIsThereAfterACrash() throws IOException {
-        Shop shop = open(shard());
-        long incarnation = shop.engine.incarnation();
-        put(shop, "apple");
-        shop.shard.abandon();
-        try (Shop again = open(shard())) {
-            assertThat(isThere(again, "apple")).isTrue();
-            assertThat(again.engine.incarnation()).isNotEqualTo(incarnation);
-            assertThat(again.engine.startedEmpty()).isTrue();
-            assertThat(again.engine.statistics().keys()).isEqualTo(1);
+    void acknowledgedWriteSurvivesCrash() throws IOException {
+        LmdbTestStore store = open(shardDirectory());
+        long incarnation = store.engine.incarnation();
+        put(store, "apple");
+        store.shard.simulateCrash();
+        try (LmdbTestStore reopened = open(shardDirectory())) {
+            assertThat(hasKey(reopened, "apple")).isTrue();
+            assertThat(reopened.engine.incarnation()).isNotEqualTo(incarnation);
+            assertThat(reopened.engine.mayHaveLostData()).isTrue();
+            assertThat(reopened.engine.statistics().keys()).isEqualTo(1);
         }
     }
 
     @Test
-    void anEntryCutShortAtAnyByteIsTheEndAndDamagesNothing()
-            throws IOException, MalformedException {
-        int last = threeWritesAndACrash();
+    void tornLastEntryIsIgnoredAndNotReportedAsCorruption() throws IOException, MalformedException {
+        int lastEntryOffset = writeThreeKeysAndCrash();
         copyShard();
         int length;
-        try (LmdbTables tables = LmdbTables.open(shard(), SETTINGS);
-                CommitLog log = CommitLog.open(LogFolder.of(shard()))) {
-            Tail tail = Inside.tail(tables, log);
-            assertThat(tail.numbers()).hasSize(3);
-            length = 32 + tail.read(Collections.max(tail.numbers())).remaining();
+        try (LmdbTables tables = LmdbTables.open(shardDirectory(), SETTINGS);
+                CommitLog log = CommitLog.open(LogDirectory.of(shardDirectory()))) {
+            LogTail tail = EngineInternals.unflushedEntries(tables, log);
+            assertThat(tail.entryNumbers()).hasSize(3);
+            length = 32 + tail.read(Collections.max(tail.entryNumbers())).remaining();
         }
         for (int cut = 0; cut < length; cut += 7) {
             copyShard();
-            byte[] bytes = Files.readAllBytes(copy().resolve(LOG));
-            for (int i = last + cut; i < last + length; i++) {
+            byte[] bytes = Files.readAllBytes(copyDirectory().resolve(LOG));
+            for (int i = lastEntryOffset + cut; i < lastEntryOffset + length; i++) {
                 bytes[i] = (byte) 0xA5;
             }
-            Files.write(copy().resolve(LOG), bytes);
-            try (Shop shop = open(copy())) {
-                assertThat(isThere(shop, "apple")).as("cut at %d", cut).isTrue();
-                assertThat(isThere(shop, "pear")).as("cut at %d", cut).isTrue();
-                assertThat(isThere(shop, "plum")).as("cut at %d", cut).isFalse();
-                assertThat(shop.engine.statistics().damagedRecords()).isZero();
-                put(shop, "cherry");
+            Files.write(copyDirectory().resolve(LOG), bytes);
+            try (LmdbTestStore store = open(copyDirectory())) {
+                assertThat(hasKey(store, "apple")).as("cut at %d", cut).isTrue();
+                assertThat(hasKey(store, "pear")).as("cut at %d", cut).isTrue();
+                assertThat(hasKey(store, "plum")).as("cut at %d", cut).isFalse();
+                assertThat(store.engine.statistics().corruptRecords()).isZero();
+                put(store, "cherry");
             }
         }
     }
 
     @Test
-    void anEntryThatIsWrongBeforeAWholeOneMakesTheShardOneThatMayHaveForgotten()
-            throws IOException {
-        try (Shop shop = open(shard())) {
-            acknowledgeStart(shop);
-            assertThat(putOwnCell(shop)).isEqualTo(Cell.Missing.MISSING);
+    void corruptEntryBeforeIntactEntryMarksShardAsHavingLostData() throws IOException {
+        try (LmdbTestStore store = open(shardDirectory())) {
+            acknowledgeDataLoss(store);
+            assertThat(putPartitionRow(store)).isEqualTo(RegisterRow.Missing.MISSING);
         }
-        Shop shop = open(shard());
-        assertThat(shop.engine.startedEmpty()).isFalse();
-        put(shop, "apple");
-        put(shop, "pear");
-        put(shop, "plum");
-        shop.shard.abandon();
+        LmdbTestStore store = open(shardDirectory());
+        assertThat(store.engine.mayHaveLostData()).isFalse();
+        put(store, "apple");
+        put(store, "pear");
+        put(store, "plum");
+        store.shard.simulateCrash();
         copyShard();
-        try (Shop sound = open(copy())) {
-            assertThat(sound.engine.startedEmpty()).isFalse();
+        try (LmdbTestStore intact = open(copyDirectory())) {
+            assertThat(intact.engine.mayHaveLostData()).isFalse();
         }
         copyShard();
-        alter(4096 + 60, 3);
-        Shop damaged = open(copy());
-        assertThat(damaged.engine.startedEmpty()).isTrue();
-        assertThat(putOwnCell(damaged)).as("what was left of it").isEqualTo(Cell.Missing.MISSING);
-        assertThat(damaged.engine.statistics().damagedRecords()).isEqualTo(1);
-        assertThat(isThere(damaged, "apple")).isTrue();
-        assertThat(isThere(damaged, "pear")).isFalse();
-        assertThat(isThere(damaged, "plum")).isTrue();
-        put(damaged, "cherry");
-        damaged.shard.abandon();
-        try (Shop again = open(copy())) {
-            assertThat(again.engine.startedEmpty()).as("until it is acknowledged").isTrue();
-            assertThat(isThere(again, "cherry")).isTrue();
+        flipLogBit(4096 + 60, 3);
+        LmdbTestStore corrupted = open(copyDirectory());
+        assertThat(corrupted.engine.mayHaveLostData()).isTrue();
+        assertThat(putPartitionRow(corrupted))
+                .as("what was left of it")
+                .isEqualTo(RegisterRow.Missing.MISSING);
+        assertThat(corrupted.engine.statistics().corruptRecords()).isEqualTo(1);
+        assertThat(hasKey(corrupted, "apple")).isTrue();
+        assertThat(hasKey(corrupted, "pear")).isFalse();
+        assertThat(hasKey(corrupted, "plum")).isTrue();
+        put(corrupted, "cherry");
+        corrupted.shard.simulateCrash();
+        try (LmdbTestStore reopened = open(copyDirectory())) {
+            assertThat(reopened.engine.mayHaveLostData()).as("until it is acknowledged").isTrue();
+            assertThat(hasKey(reopened, "cherry")).isTrue();
         }
     }
 
-    private static void acknowledgeStart(Shop shop) {
+    private static void acknowledgeDataLoss(LmdbTestStore store) {
         CompletableFuture<Boolean> durable = new CompletableFuture<>();
-        shop.engine.change(
-                new PendingRepairChange.AcknowledgeStart(List.of()), () -> durable.complete(true));
+        store.engine.updatePendingRepairs(
+                new PendingRepairChange.AcknowledgeDataLoss(List.of()),
+                () -> durable.complete(true));
         assertThat(durable.join()).isTrue();
     }
 
     @Test
-    void aDamagedStateDoesNotLoseWhatTheLogHolds() throws IOException {
-        try (Shop shop = open(shard())) {
-            assertThat(putOwnCell(shop)).isEqualTo(Cell.Missing.MISSING);
+    void logIsReplayedDespiteCorruptShardState() throws IOException {
+        try (LmdbTestStore store = open(shardDirectory())) {
+            assertThat(putPartitionRow(store)).isEqualTo(RegisterRow.Missing.MISSING);
         }
-        threeWritesAndACrash();
-        try (LmdbTables tables = LmdbTables.open(shard(), SETTINGS)) {
-            tables.damage(ShardTable.SHARD, Inside.STATE_KEY);
+        writeThreeKeysAndCrash();
+        try (LmdbTables tables = LmdbTables.open(shardDirectory(), SETTINGS)) {
+            tables.corruptRow(ShardTable.SHARD, EngineInternals.STATE_KEY);
         }
-        try (Shop shop = open(shard())) {
-            assertThat(shop.engine.startedEmpty()).isTrue();
-            assertThat(putOwnCell(shop)).as("what was left of it").isEqualTo(Cell.Missing.MISSING);
-            assertThat(isThere(shop, "apple")).isTrue();
-            assertThat(isThere(shop, "plum")).isTrue();
-            put(shop, "cherry");
+        try (LmdbTestStore store = open(shardDirectory())) {
+            assertThat(store.engine.mayHaveLostData()).isTrue();
+            assertThat(putPartitionRow(store))
+                    .as("what was left of it")
+                    .isEqualTo(RegisterRow.Missing.MISSING);
+            assertThat(hasKey(store, "apple")).isTrue();
+            assertThat(hasKey(store, "plum")).isTrue();
+            put(store, "cherry");
         }
     }
 
     @Test
-    void whatLmdbHoldsAlreadyIsNotTakenFromTheLogAgain() throws IOException {
-        Shop shop = open(shard());
-        put(shop, "apple");
-        shop.drain();
-        put(shop, "pear");
-        shop.update(Shop.key("apple"), Shop.delete());
-        shop.drain();
-        shop.shard.abandon();
-        alterAllOfTheLog();
-        try (Shop again = open(shard())) {
-            assertThat(isThere(again, "pear")).isTrue();
-            assertThat(again.read(Shop.key("apple")).siblings().isAbsent()).isTrue();
+    void flushedWritesAreNotReplayedFromLog() throws IOException {
+        LmdbTestStore store = open(shardDirectory());
+        put(store, "apple");
+        store.flush();
+        put(store, "pear");
+        store.update(LmdbTestStore.key("apple"), LmdbTestStore.delete());
+        store.flush();
+        store.shard.simulateCrash();
+        overwriteEntireLog();
+        try (LmdbTestStore reopened = open(shardDirectory())) {
+            assertThat(hasKey(reopened, "pear")).isTrue();
+            assertThat(reopened.read(LmdbTestStore.key("apple")).siblings().isAbsent()).isTrue();
         }
     }
 
-    private void alterAllOfTheLog() throws IOException {
-        byte[] bytes = Files.readAllBytes(shard().resolve(LOG));
+    private void overwriteEntireLog() throws IOException {
+        byte[] bytes = Files.readAllBytes(shardDirectory().resolve(LOG));
         Arrays.fill(bytes, (byte) 1);
-        Files.write(shard().resolve(LOG), bytes);
+        Files.write(shardDirectory().resolve(LOG), bytes);
     }
 
     @Test
-    void aStartThatCrashedOverAndOverLosesNothing() throws IOException {
+    void repeatedCrashesLoseNoWrite() throws IOException {
         for (int round = 0; round < 5; round++) {
-            Shop shop = open(shard());
+            LmdbTestStore store = open(shardDirectory());
             for (int i = 0; i < round; i++) {
-                assertThat(isThere(shop, "k" + i)).isTrue();
+                assertThat(hasKey(store, "k" + i)).isTrue();
             }
-            put(shop, "k" + round);
-            shop.shard.abandon();
+            put(store, "k" + round);
+            store.shard.simulateCrash();
         }
     }
 
     @Test
-    void moreThanOneBatchIsBroughtIn() throws IOException {
-        Shop shop = open(shard());
+    void logLargerThanOneRecoveryBatchIsFullyReplayed() throws IOException {
+        LmdbTestStore store = open(shardDirectory());
         TreeSet<String> names = new TreeSet<>();
         List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
         long bytes = 0;
-        for (int i = 0; bytes < Inside.RECOVERED_AT_ONCE_BYTES * 5 / 4; i++) {
-            Key key = Shop.key("k" + i);
-            outcomes.add(shop.begin(key, Shop.put(1 << 20)));
+        for (int i = 0; bytes < EngineInternals.MAX_REPLAY_BATCH_BYTES * 5 / 4; i++) {
+            Key key = LmdbTestStore.key("k" + i);
+            outcomes.add(store.updateAsync(key, LmdbTestStore.put(1 << 20)));
             names.add("k" + i);
             bytes += 1 << 20;
         }
         outcomes.forEach(
                 outcome -> assertThat(outcome.join()).isInstanceOf(UpdateOutcome.Durable.class));
-        shop.shard.abandon();
-        try (Shop again = open(shard())) {
-            assertThat(names).allMatch(name -> isThere(again, name));
+        store.shard.simulateCrash();
+        try (LmdbTestStore reopened = open(shardDirectory())) {
+            assertThat(names).allMatch(name -> hasKey(reopened, name));
         }
     }
 
     /** Writes a partition's own cell, and returns what it held before. */
-    private static Cell putOwnCell(Shop shop) {
-        CompletableFuture<Cell> before = new CompletableFuture<>();
-        CellUpdate<Cell> put =
-                CellUpdate.of(cells -> {
-                    Cell held = cells.own();
-                    cells.putOwn(new byte[1]);
-                    return held;
+    private static RegisterRow putPartitionRow(LmdbTestStore store) {
+        CompletableFuture<RegisterRow> before = new CompletableFuture<>();
+        RegisterRowUpdate<RegisterRow> put =
+                RegisterRowUpdate.of(rows -> {
+                    RegisterRow previous = rows.partitionRow();
+                    rows.putPartitionRow(new byte[1]);
+                    return previous;
                 });
-        shop.engine.change(
+        store.engine.updateRegisters(
                 PartitionId.of(0),
                 put,
-                CellListener.of(before::complete, () -> before.cancel(false)));
+                RegisterUpdateListener.of(before::complete, () -> before.cancel(false)));
         return before.orTimeout(20, TimeUnit.SECONDS).join();
     }
 }

@@ -17,37 +17,44 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 final class NicenessTest {
 
-    private static final int NICEST = 19;
+    private static final int MAX_NICENESS = 19;
 
     /** The 19th field of proc_pid_stat(5), which is the 17th after the thread's name. */
-    private static int ofThisThread() throws IOException {
+    private static int currentThreadNiceness() throws IOException {
         String stat = Files.readString(Path.of("/proc/thread-self/stat"));
         return Integer.parseInt(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[16]);
     }
 
     @Test
-    void onlyTheCallingThreadYields() throws IOException, ExecutionException, InterruptedException {
-        int usual = ofThisThread();
-        FutureTask<Integer> yielded =
+    void onlyCallingThreadGetsLowerPriority()
+            throws IOException, ExecutionException, InterruptedException {
+        int initialNiceness = currentThreadNiceness();
+        FutureTask<Integer> loweredNiceness =
                 new FutureTask<>(() -> {
-                    Niceness.yieldToClients();
-                    return ofThisThread();
+                    Niceness.lowerThreadPriority();
+                    return currentThreadNiceness();
                 });
-        Thread.ofPlatform().start(yielded);
+        Thread.ofPlatform().start(loweredNiceness);
 
-        assertThat(yielded.get()).isEqualTo(Math.min(NICEST, usual + Niceness.BACKGROUND));
-        assertThat(ofThisThread()).isEqualTo(usual);
+        assertThat(loweredNiceness.get())
+                .isEqualTo(Math.min(MAX_NICENESS, initialNiceness + Niceness.BACKGROUND_NICENESS));
+        assertThat(currentThreadNiceness()).isEqualTo(initialNiceness);
     }
 
     @Test
-    void aShardsDrainYields(@TempDir Path directory)
+    void flushThreadRunsAtLowerPriority(@TempDir Path directory)
             throws IOException, ExecutionException, InterruptedException {
-        try (Shop shop = new Shop(directory, StorageSettings.defaults(1), new Random(1))) {
-            FutureTask<Integer> ofDrain = new FutureTask<>(NicenessTest::ofThisThread);
-            shop.shard.threads().beforeCommits(ofDrain);
+        try (LmdbTestStore store =
+                new LmdbTestStore(directory, StorageSettings.defaults(1), new Random(1))) {
+            FutureTask<Integer> flushThreadNiceness =
+                    new FutureTask<>(NicenessTest::currentThreadNiceness);
+            store.shard.threads().runOnCommitThread(flushThreadNiceness);
 
-            assertThat(ofDrain.get())
-                    .isEqualTo(Math.min(NICEST, ofThisThread() + Niceness.BACKGROUND));
+            assertThat(flushThreadNiceness.get())
+                    .isEqualTo(
+                            Math.min(
+                                    MAX_NICENESS,
+                                    currentThreadNiceness() + Niceness.BACKGROUND_NICENESS));
         }
     }
 }

@@ -30,30 +30,30 @@ class PageFaultsTest {
     // What is loaded between two requests might come from the disk as well, so it is little.
 
     @Test
-    void whoReadsWhatIsNotInMemoryHasWaited() throws Throwable {
-        MappedByteBuffer mapped = notInMemory();
-        boolean before = PageFaults.anySinceAsked();
+    void readingUncachedPageCountsAsFault() throws Throwable {
+        MappedByteBuffer mapped = mapUncachedFile();
+        boolean faultedBefore = PageFaults.hasFaultedSinceLastCheck();
         byte first = mapped.get(BYTES / 2);
-        boolean after = PageFaults.anySinceAsked();
+        boolean faultedAfter = PageFaults.hasFaultedSinceLastCheck();
         byte second = mapped.get(BYTES / 2);
-        boolean again = PageFaults.anySinceAsked();
-        assertThat(after).as("the first time, after %s", before).isTrue();
-        assertThat(again).as("the second time").isFalse();
+        boolean faultedOnSecondRead = PageFaults.hasFaultedSinceLastCheck();
+        assertThat(faultedAfter).as("the first time, after %s", faultedBefore).isTrue();
+        assertThat(faultedOnSecondRead).as("the second time").isFalse();
         assertThat(first).isEqualTo(second).isEqualTo((byte) 1);
     }
 
     @Test
-    void whatOtherThreadsWaitForIsTheirs() throws Throwable {
-        MappedByteBuffer mapped = notInMemory();
+    void faultsOfOtherThreadsAreNotCounted() throws Throwable {
+        MappedByteBuffer mapped = mapUncachedFile();
         Thread other = Thread.ofPlatform().unstarted(() -> mapped.get(BYTES / 2));
-        boolean before = PageFaults.anySinceAsked();
+        boolean faultedBefore = PageFaults.hasFaultedSinceLastCheck();
         other.start();
         other.join();
-        boolean after = PageFaults.anySinceAsked();
-        assertThat(after).as("meanwhile, after %s", before).isFalse();
+        boolean faultedAfter = PageFaults.hasFaultedSinceLastCheck();
+        assertThat(faultedAfter).as("meanwhile, after %s", faultedBefore).isFalse();
     }
 
-    private MappedByteBuffer notInMemory() throws Throwable {
+    private MappedByteBuffer mapUncachedFile() throws Throwable {
         assumeFalse(Files.getFileStore(directory).type().equals("tmpfs"));
         Path file = directory.resolve("file");
         byte[] ones = new byte[BYTES];
@@ -62,20 +62,20 @@ class PageFaultsTest {
         try (FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             channel.force(true);
-            leavesMemory(file);
+            evictFromPageCache(file);
             return channel.map(FileChannel.MapMode.READ_ONLY, 0, BYTES);
         }
     }
 
     /** What is on the disk already need not be kept. */
-    private static void leavesMemory(Path file) throws Throwable {
+    private static void evictFromPageCache(Path file) throws Throwable {
         try (Arena arena = Arena.ofConfined()) {
             int descriptor =
                     (int)
                             function("open", ValueLayout.ADDRESS, ValueLayout.JAVA_INT)
                                     .invokeExact(arena.allocateFrom(file.toString()), 0);
             assertThat(descriptor).isNotNegative();
-            int advised =
+            int adviseStatus =
                     (int)
                             function(
                                             "posix_fadvise",
@@ -84,9 +84,9 @@ class PageFaultsTest {
                                             ValueLayout.JAVA_LONG,
                                             ValueLayout.JAVA_INT)
                                     .invokeExact(descriptor, 0L, 0L, POSIX_FADV_DONTNEED);
-            assertThat(advised).isZero();
-            int closed = (int) function("close", ValueLayout.JAVA_INT).invokeExact(descriptor);
-            assertThat(closed).isZero();
+            assertThat(adviseStatus).isZero();
+            int closeStatus = (int) function("close", ValueLayout.JAVA_INT).invokeExact(descriptor);
+            assertThat(closeStatus).isZero();
         }
     }
 

@@ -8,7 +8,7 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.core.EngineRuntime.Lookup;
+import coterie.storage.core.EngineRuntime.PointRead;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.table.ShardTable;
@@ -28,22 +28,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PrefetcherTest {
-    private static final Key KEY = Shop.key("k");
+    private static final Key KEY = LmdbTestStore.key("k");
     private static final int VALUE_BYTES = 100_000;
-    private static final int TOO_LONG = 10_000;
+    private static final int OVERSIZED_KEY_BYTES = 10_000;
 
     @TempDir Path directory;
     private LmdbTables tables;
     private Prefetcher prefetcher;
-    private volatile boolean onDisk = true;
+    private volatile boolean hasPageFaults = true;
     private final LinkedBlockingQueue<Runnable> mailbox = new LinkedBlockingQueue<>();
-    private final List<RecordLookup> answers = new ArrayList<>();
+    private final List<RecordLookup> results = new ArrayList<>();
 
     @BeforeEach
     void openAShardWithOneRecordOfSeveralPages() throws Exception {
         StorageSettings settings = StorageSettings.defaults(1).withReserveBytes(0);
-        try (Shop shop = new Shop(directory, settings, new Random(1))) {
-            assertThat(shop.update(KEY, Shop.put(VALUE_BYTES)))
+        try (LmdbTestStore store = new LmdbTestStore(directory, settings, new Random(1))) {
+            assertThat(store.update(KEY, LmdbTestStore.put(VALUE_BYTES)))
                     .isInstanceOf(UpdateOutcome.Durable.class);
         }
         tables = LmdbTables.open(directory, settings);
@@ -51,7 +51,7 @@ class PrefetcherTest {
     }
 
     private Prefetcher prefetcher(Function<Key, byte[]> recordKeys) {
-        return new Prefetcher("shard", tables, recordKeys, mailbox::add, () -> onDisk);
+        return new Prefetcher("shard", tables, recordKeys, mailbox::add, () -> hasPageFaults);
     }
 
     @AfterEach
@@ -61,10 +61,10 @@ class PrefetcherTest {
     }
 
     private static byte[] recordKey(Key key) {
-        return KeyCodec.recordKey(Shop.PARTITIONER.of(key), key);
+        return KeyCodec.recordKey(LmdbTestStore.PARTITIONER.of(key), key);
     }
 
-    private RecordLookup stored() {
+    private RecordLookup readStoredRecord() {
         LmdbView view = tables.view(Reader.MAILBOX);
         view.open();
         try {
@@ -80,42 +80,43 @@ class PrefetcherTest {
 
     private void read(Supplier<RecordLookup> read) {
         prefetcher.read(
-                new Lookup<>(ShardTable.RECORDS, KEY, read, held -> held.siblings().sizeBytes()),
-                answers::add);
+                new PointRead<>(
+                        ShardTable.RECORDS, KEY, read, current -> current.siblings().sizeBytes()),
+                results::add);
     }
 
-    private static RecordLookup slow() {
-        long begun = System.nanoTime();
-        while (System.nanoTime() - begun < Prefetcher.SLOW_NANOS) {
+    private static RecordLookup slowRead() {
+        long startNanos = System.nanoTime();
+        while (System.nanoTime() - startNanos < Prefetcher.SLOW_READ_NANOS) {
             Thread.onSpinWait();
         }
         return RecordLookup.Missing.MISSING;
     }
 
-    private void becomeWary() {
-        read(PrefetcherTest::slow);
-        read(PrefetcherTest::slow);
-        answers.clear();
+    private void triggerPrefetching() {
+        read(PrefetcherTest::slowRead);
+        read(PrefetcherTest::slowRead);
+        results.clear();
     }
 
     private void runNext() throws InterruptedException {
-        Runnable next = mailbox.poll(10, TimeUnit.SECONDS);
-        assertThat(next).isNotNull();
-        next.run();
+        Runnable task = mailbox.poll(10, TimeUnit.SECONDS);
+        assertThat(task).isNotNull();
+        task.run();
     }
 
     @Test
-    void afterSlowReadsTheNextAreMadeOnTheMailboxOnceTheirPagesAreThere() throws Exception {
-        becomeWary();
-        read(this::stored);
-        assertThat(answers).isEmpty();
+    void readAfterTwoSlowReadsIsPrefetchedAndRunsOnMailbox() throws Exception {
+        triggerPrefetching();
+        read(this::readStoredRecord);
+        assertThat(results).isEmpty();
         runNext();
-        assertThat(answers).hasSize(1);
-        assertThat(answers.getLast().siblings().values()).hasSize(1);
+        assertThat(results).hasSize(1);
+        assertThat(results.getLast().siblings().values()).hasSize(1);
     }
 
     @Test
-    void aWritesRecordIsFetchedOnlyWhileTheDiskIsNeeded() {
+    void recordForWriteIsPrefetchedOnlyAfterSlowReads() {
         List<Key> fetched = new ArrayList<>();
         prefetcher.close();
         prefetcher =
@@ -123,104 +124,104 @@ class PrefetcherTest {
                     fetched.add(key);
                     return recordKey(key);
                 });
-        prefetcher.expect(KEY);
+        prefetcher.prefetchForWrite(KEY);
         assertThat(fetched).isEmpty();
 
-        becomeWary();
-        prefetcher.expect(KEY);
+        triggerPrefetching();
+        prefetcher.prefetchForWrite(KEY);
 
         assertThat(fetched).containsExactly(KEY);
     }
 
     @Test
-    void oneSlowReadAmongManyMeansNothing() {
+    void isolatedSlowReadDoesNotStartPrefetching() {
         for (int i = 0; i < 3; i++) {
-            read(PrefetcherTest::slow);
-            assertThat(prefetcher.isWary()).isFalse();
-            quick(Prefetcher.FORGOTTEN);
+            read(PrefetcherTest::slowRead);
+            assertThat(prefetcher.isPrefetching()).isFalse();
+            recordFastReads(Prefetcher.SLOW_READ_WINDOW);
         }
-        assertThat(answers).hasSize(3);
+        assertThat(results).hasSize(3);
     }
 
     @Test
-    void slowReadsThatHadNoNeedOfTheDiskMeanNothing() {
-        onDisk = false;
+    void slowReadsWithoutPageFaultsCountAsFast() {
+        hasPageFaults = false;
         for (int i = 0; i < 3; i++) {
-            read(PrefetcherTest::slow);
+            read(PrefetcherTest::slowRead);
         }
-        assertThat(prefetcher.isWary()).isFalse();
-        onDisk = true;
-        becomeWary();
-        onDisk = false;
-        for (int i = 0; i < Prefetcher.WARY; i++) {
-            prefetcher.took(Prefetcher.SLOW_NANOS, 0);
+        assertThat(prefetcher.isPrefetching()).isFalse();
+        hasPageFaults = true;
+        triggerPrefetching();
+        hasPageFaults = false;
+        for (int i = 0; i < Prefetcher.FAST_READS_TO_STOP; i++) {
+            prefetcher.recordReadTime(Prefetcher.SLOW_READ_NANOS, 0);
         }
-        assertThat(prefetcher.isWary()).isFalse();
+        assertThat(prefetcher.isPrefetching()).isFalse();
     }
 
     @Test
-    void afterEnoughQuickOnesReadsAreMadeAtOnceAgain() {
-        becomeWary();
-        quick(Prefetcher.WARY - 1);
-        assertThat(prefetcher.isWary()).isTrue();
-        quick(1);
-        assertThat(prefetcher.isWary()).isFalse();
-        read(this::stored);
-        assertThat(answers).hasSize(1);
+    void prefetchingStopsAfterEnoughFastReads() {
+        triggerPrefetching();
+        recordFastReads(Prefetcher.FAST_READS_TO_STOP - 1);
+        assertThat(prefetcher.isPrefetching()).isTrue();
+        recordFastReads(1);
+        assertThat(prefetcher.isPrefetching()).isFalse();
+        read(this::readStoredRecord);
+        assertThat(results).hasSize(1);
         assertThat(mailbox).isEmpty();
     }
 
     @Test
-    void aLargeValueMayTakeLonger() {
-        long nanos = Prefetcher.SLOW_NANOS + VALUE_BYTES * Prefetcher.NANOS_A_BYTE;
-        prefetcher.took(nanos - 1, VALUE_BYTES);
-        prefetcher.took(nanos - 1, VALUE_BYTES);
-        assertThat(prefetcher.isWary()).isFalse();
-        prefetcher.took(nanos, VALUE_BYTES);
-        prefetcher.took(nanos, VALUE_BYTES);
-        assertThat(prefetcher.isWary()).isTrue();
+    void slowReadThresholdGrowsWithValueSize() {
+        long nanos = Prefetcher.SLOW_READ_NANOS + VALUE_BYTES * Prefetcher.NANOS_PER_BYTE;
+        prefetcher.recordReadTime(nanos - 1, VALUE_BYTES);
+        prefetcher.recordReadTime(nanos - 1, VALUE_BYTES);
+        assertThat(prefetcher.isPrefetching()).isFalse();
+        prefetcher.recordReadTime(nanos, VALUE_BYTES);
+        prefetcher.recordReadTime(nanos, VALUE_BYTES);
+        assertThat(prefetcher.isPrefetching()).isTrue();
     }
 
     @Test
-    void aReadWhosePagesCannotBeFetchedIsMadeAllTheSame() throws Exception {
+    void readStillRunsWhenPrefetchFails() throws Exception {
         prefetcher.close();
-        prefetcher = prefetcher(_ -> new byte[TOO_LONG]);
-        becomeWary();
-        read(this::stored);
+        prefetcher = prefetcher(_ -> new byte[OVERSIZED_KEY_BYTES]);
+        triggerPrefetching();
+        read(this::readStoredRecord);
         runNext();
-        assertThat(answers).hasSize(1);
+        assertThat(results).hasSize(1);
     }
 
-    private void quick(int times) {
+    private void recordFastReads(int times) {
         for (int i = 0; i < times; i++) {
-            prefetcher.took(Prefetcher.SLOW_NANOS - 1, 0);
+            prefetcher.recordReadTime(Prefetcher.SLOW_READ_NANOS - 1, 0);
         }
     }
 
     @Test
-    void whoFindsTooManyWaitingReadsAtOnce() throws Exception {
-        becomeWary();
-        int most = Prefetcher.THREADS + Prefetcher.MAX_WAITING;
-        tables.whileNobodyReads(() -> {
-            for (int i = 0; i < most; i++) {
+    void readRunsImmediatelyWhenPrefetchQueueIsFull() throws Exception {
+        triggerPrefetching();
+        int capacity = Prefetcher.THREADS + Prefetcher.MAX_QUEUED_READS;
+        tables.withAllViewsLocked(() -> {
+            for (int i = 0; i < capacity; i++) {
                 read(() -> RecordLookup.Missing.MISSING);
             }
-            assertThat(answers).isEmpty();
+            assertThat(results).isEmpty();
             read(() -> RecordLookup.Missing.MISSING);
-            assertThat(answers).hasSize(1);
+            assertThat(results).hasSize(1);
             assertThat(mailbox).isEmpty();
         });
-        for (int i = 0; i < most; i++) {
+        for (int i = 0; i < capacity; i++) {
             runNext();
         }
-        assertThat(answers).hasSize(1 + most);
+        assertThat(results).hasSize(1 + capacity);
     }
 
     @Test
-    void onceItIsClosedReadsAreMadeAtOnce() {
-        becomeWary();
+    void readRunsImmediatelyAfterClose() {
+        triggerPrefetching();
         prefetcher.close();
-        read(this::stored);
-        assertThat(answers).hasSize(1);
+        read(this::readStoredRecord);
+        assertThat(results).hasSize(1);
     }
 }

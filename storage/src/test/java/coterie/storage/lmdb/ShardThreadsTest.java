@@ -23,23 +23,25 @@ class ShardThreadsTest {
                         () -> 0,
                         new SplittableRandom(1),
                         null);
-        BlockingQueue<String> ran = new LinkedBlockingQueue<>();
+        BlockingQueue<String> executionOrder = new LinkedBlockingQueue<>();
         Semaphore release = new Semaphore(0);
-        threads.readMuch(
+        threads.submitBackgroundRead(
                 false,
                 () -> {
-                    ran.add("running");
+                    executionOrder.add("running");
                     release.acquireUninterruptibly();
                 });
-        assertThat(ran.take()).isEqualTo("running");
+        assertThat(executionOrder.take()).isEqualTo("running");
         for (int i = 1; i < ShardThreads.MAX_WAITING_READS; i++) {
-            threads.readMuch(false, () -> ran.add("scan"));
+            threads.submitBackgroundRead(false, () -> executionOrder.add("scan"));
         }
 
-        assertThat(threads.readMuch(true, () -> ran.add("urgent"))).isTrue();
-        assertThat(threads.readMuch(true, () -> ran.add("rejected"))).isFalse();
+        assertThat(threads.submitBackgroundRead(true, () -> executionOrder.add("urgent"))).isTrue();
+        assertThat(threads.submitBackgroundRead(true, () -> executionOrder.add("rejected")))
+                .isFalse();
         release.release();
 
-        assertThat(List.of(ran.take(), ran.take())).containsExactly("urgent", "scan");
+        assertThat(List.of(executionOrder.take(), executionOrder.take()))
+                .containsExactly("urgent", "scan");
     }
 }

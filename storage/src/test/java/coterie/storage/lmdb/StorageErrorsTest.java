@@ -18,12 +18,12 @@ final class StorageErrorsTest {
 
     /** Whatever language the system speaks, it says the same here as of a full disk. */
     @Test
-    void aFullDiskIsKnownByTheSystemsOwnWords() {
+    void fullDiskIsRecognizedBySystemErrorMessage() {
         assumeTrue(Files.exists(FULL), "this system has no /dev/full");
-        IOException full =
+        IOException error =
                 catchThrowableOfType(IOException.class, StorageErrorsTest::writeToFullDisk);
-        assertThat(full).isNotNull();
-        assertThat(StorageErrors.isNoSpace(full)).isTrue();
+        assertThat(error).isNotNull();
+        assertThat(StorageErrors.isNoSpace(error)).isTrue();
         assertThat(StorageErrors.isNoSpace(new NoSuchFileException("/full"))).isFalse();
         assertThat(StorageErrors.isNoSpace(new IOException("Input/output error"))).isFalse();
     }

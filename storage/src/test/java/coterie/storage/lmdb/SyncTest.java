@@ -24,7 +24,7 @@ final class SyncTest {
 
     @TempDir Path directory;
 
-    private Path control() throws IOException {
+    private Path controlDirectory() throws IOException {
         return Files.createDirectories(directory.resolve("control"));
     }
 
@@ -51,10 +51,14 @@ final class SyncTest {
                     .isZero();
         }
         Map<String, String> environment =
-                Map.of("LD_PRELOAD", library.toString(), "DISK_CONTROL", control().toString());
+                Map.of(
+                        "LD_PRELOAD",
+                        library.toString(),
+                        "DISK_CONTROL",
+                        controlDirectory().toString());
         ChildProcess child =
                 new ChildProcess(
-                        CommandedStore.class,
+                        CommandDrivenShard.class,
                         environment,
                         directory.resolve("shard").toString(),
                         "0");
@@ -80,17 +84,17 @@ final class SyncTest {
                 .waitFor();
     }
 
-    private void order(String name) throws IOException {
-        Files.createFile(control().resolve(name));
+    private void injectFault(String name) throws IOException {
+        Files.createFile(controlDirectory().resolve(name));
     }
 
     @Test
     void noWriteIsAcknowledgedBeforeItsSync() throws IOException, InterruptedException {
         try (ChildProcess child = start()) {
-            order("hold-data");
+            injectFault("hold-data");
             child.send("put apple red");
             child.await("merged red"::equals);
-            awaitFile(control().resolve("held-data"));
+            awaitFile(controlDirectory().resolve("held-data"));
             child.send("read pear");
             child.await("holds pear "::equals);
             assertThat(child.lines()).doesNotContain("durable red");
@@ -99,7 +103,7 @@ final class SyncTest {
                     .as("a reader sees nothing that a crash could still take back")
                     .isEqualTo("holds apple ");
 
-            Files.delete(control().resolve("hold-data"));
+            Files.delete(controlDirectory().resolve("hold-data"));
             child.await("durable red"::equals);
             assertThat(child.lines()).doesNotHaveDuplicates();
         }
@@ -108,40 +112,40 @@ final class SyncTest {
     @Test
     void aWriteDoesNotWaitForLmdb() throws IOException, InterruptedException {
         try (ChildProcess child = start()) {
-            order("hold-meta");
-            awaitFile(control().resolve("held-meta"));
+            injectFault("hold-meta");
+            awaitFile(controlDirectory().resolve("held-meta"));
             child.send("put apple red");
             child.await("durable red"::equals);
             child.send("read apple");
             child.await("holds apple red"::equals);
             child.send("read plum");
             child.await("holds plum warm"::equals);
-            Files.delete(control().resolve("hold-meta"));
+            Files.delete(controlDirectory().resolve("hold-meta"));
         }
     }
 
     @Test
-    void aShardWhoseLmdbFailsStopsAndHasEverythingInItsLog()
+    void shardStopsWhenLmdbFailsAndRecoversAllWritesFromLog()
             throws IOException, InterruptedException {
-        List<String> durable = new ArrayList<>();
+        List<String> acknowledged = new ArrayList<>();
         try (ChildProcess child = start()) {
-            order("fail-meta");
-            String answer = "";
-            for (int i = 0; answer.isEmpty() || answer.startsWith("durable"); i++) {
+            injectFault("fail-meta");
+            String response = "";
+            for (int i = 0; response.isEmpty() || response.startsWith("durable"); i++) {
                 String text = "v" + i;
                 child.send("put k" + i + " " + text);
-                answer =
+                response =
                         child.await(line ->
                                 line.matches("(durable|failed|rejected) " + text + "( .*)?"));
-                if (answer.startsWith("durable")) {
-                    durable.add(Integer.toString(i));
+                if (response.startsWith("durable")) {
+                    acknowledged.add(Integer.toString(i));
                 }
             }
         }
-        Files.delete(control().resolve("fail-meta"));
-        assertThat(durable).isNotEmpty();
+        Files.delete(controlDirectory().resolve("fail-meta"));
+        assertThat(acknowledged).isNotEmpty();
         try (ChildProcess child = start()) {
-            for (String i : durable) {
+            for (String i : acknowledged) {
                 child.send("read k" + i);
                 child.await(("holds k" + i + " v" + i)::equals);
             }
@@ -155,17 +159,17 @@ final class SyncTest {
     }
 
     @Test
-    void allThatWaitsForOneSyncSharesTheNext() throws IOException, InterruptedException {
+    void writesQueuedDuringOneSyncShareTheNextSync() throws IOException, InterruptedException {
         try (ChildProcess child = start()) {
-            order("hold-data");
+            injectFault("hold-data");
             child.send("put first 1");
-            awaitFile(control().resolve("held-data"));
+            awaitFile(controlDirectory().resolve("held-data"));
             child.send("put second 2");
             child.send("put third 3");
             child.send("read pear");
             child.await("holds pear "::equals);
             assertThat(child.lines()).doesNotContain("merged 2", "merged 3");
-            Files.delete(control().resolve("hold-data"));
+            Files.delete(controlDirectory().resolve("hold-data"));
             child.await("durable 3"::equals);
             assertThat(child.lines())
                     .containsSubsequence(
@@ -174,14 +178,14 @@ final class SyncTest {
     }
 
     @Test
-    void aCommitThatFailedOnceIsMadeUnderANewIncarnation()
+    void commitThatFailsOnceIsRetriedUnderNewIncarnation()
             throws IOException, InterruptedException {
         try (ChildProcess child = start()) {
-            String before = incarnation(child, 1);
-            order("fail-once");
+            String oldIncarnation = incarnation(child, 1);
+            injectFault("fail-once");
             child.send("put apple red");
             child.await("durable red"::equals);
-            assertThat(incarnation(child, 2)).isNotEqualTo(before);
+            assertThat(incarnation(child, 2)).isNotEqualTo(oldIncarnation);
             child.send("read apple");
             child.await("holds apple red"::equals);
         }
@@ -190,23 +194,23 @@ final class SyncTest {
     private static String incarnation(ChildProcess child, int nth)
             throws IOException, InterruptedException {
         child.send("incarnation");
-        int[] seen = {0};
-        return child.await(line -> line.startsWith("incarnation ") && ++seen[0] == nth);
+        int[] matchCount = {0};
+        return child.await(line -> line.startsWith("incarnation ") && ++matchCount[0] == nth);
     }
 
     @Test
-    void aDiskThatFailsAgainStopsTheShard() throws IOException, InterruptedException {
+    void repeatedDiskFailureStopsShard() throws IOException, InterruptedException {
         try (ChildProcess child = start()) {
             child.send("put apple red");
             child.await("durable red"::equals);
-            order("fail");
+            injectFault("fail");
             child.send("put apple green");
             child.await("failed green"::equals);
             child.send("put apple blue");
             child.await("rejected blue CLOSED"::equals);
             assertThat(child.lines()).doesNotContain("durable green", "merged blue");
         }
-        Files.delete(control().resolve("fail"));
+        Files.delete(controlDirectory().resolve("fail"));
         try (ChildProcess child = start()) {
             child.send("read apple");
             assertThat(child.await(line -> line.startsWith("holds apple"))).contains("red");
@@ -214,11 +218,10 @@ final class SyncTest {
     }
 
     @Test
-    void aDiskThatIsFullTwiceFailsTheWriteAndNotTheShard()
-            throws IOException, InterruptedException {
+    void repeatedDiskFullErrorFailsWriteButNotShard() throws IOException, InterruptedException {
         try (ChildProcess child = start()) {
-            order("full-twice");
-            order("full-once");
+            injectFault("full-twice");
+            injectFault("full-once");
             child.send("put apple red");
             child.await("failed red"::equals);
             child.send("put apple green");
@@ -227,7 +230,7 @@ final class SyncTest {
             child.await("holds apple green"::equals);
             child.send("close");
             child.await("closed"::equals);
-            assertThat(child.awaitEnd()).isZero();
+            assertThat(child.awaitExit()).isZero();
         }
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.PartitionId;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.core.Inside;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
@@ -27,51 +27,53 @@ final class TreesAtShutdownTest {
     @TempDir Path directory;
 
     @Test
-    void theMapGrowsForTheTreesAndNothingIsLost() throws IOException {
-        List<TreeView> before;
+    void fullMapGrowsToSaveMerkleTreesAtShutdown() throws IOException {
+        List<TreeView> rootsBefore;
         long usedBytes;
-        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
-            writeAll(shop);
-            before = roots(shop);
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
+            writeAll(store);
+            rootsBefore = roots(store);
             // The map is made as small as it can be, with no room but for what is there.
-            shop.shard.tables().grow(1);
+            store.shard.tables().growMap(1);
             usedBytes = Files.size(directory.resolve("data.mdb"));
         }
 
         assertThat(Files.size(directory.resolve("data.mdb")))
                 .as("the trees are beyond the end of the map as it was")
                 .isGreaterThan(usedBytes);
-        try (Shop shop = new Shop(directory, SETTINGS, new Random(2))) {
-            assertThat(shop.engine.statistics().keys()).isEqualTo(KEYS);
-            assertThat(digests(roots(shop))).isEqualTo(digests(before));
-            assertThat(roots(shop)).allMatch(TreeView::trusted);
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(2))) {
+            assertThat(store.engine.statistics().keys()).isEqualTo(KEYS);
+            assertThat(digests(roots(store))).isEqualTo(digests(rootsBefore));
+            assertThat(roots(store)).allMatch(TreeView::trusted);
         }
     }
 
     /** All in one commit, so that no page is free afterwards. */
-    private static void writeAll(Shop shop) {
+    private static void writeAll(LmdbTestStore store) {
         List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
-        Inside.holdingQueue(
-                shop.engine,
+        EngineInternals.runWithQueueLocked(
+                store.engine,
                 () -> {
                     for (int i = 0; i < KEYS; i++) {
-                        outcomes.add(shop.begin(Shop.key("k" + i), Shop.put("v")));
+                        outcomes.add(
+                                store.updateAsync(
+                                        LmdbTestStore.key("k" + i), LmdbTestStore.put("v")));
                     }
                 });
-        assertThat(outcomes).allMatch(one -> one.join() instanceof UpdateOutcome.Durable);
+        assertThat(outcomes).allMatch(outcome -> outcome.join() instanceof UpdateOutcome.Durable);
     }
 
-    private static List<TreeView> roots(Shop shop) {
+    private static List<TreeView> roots(LmdbTestStore store) {
         List<TreeView> roots = new ArrayList<>();
-        for (PartitionId partition : Shop.PARTITIONER.all()) {
+        for (PartitionId partition : LmdbTestStore.PARTITIONER.all()) {
             CompletableFuture<TreeView> view = new CompletableFuture<>();
-            shop.engine.tree(TreeQuery.root(partition, 1), view::complete);
+            store.engine.readTreeNode(TreeQuery.root(partition, 1), view::complete);
             roots.add(view.join());
         }
         return roots;
     }
 
     private static List<Object> digests(List<TreeView> roots) {
-        return roots.stream().<Object>map(TreeView::own).toList();
+        return roots.stream().<Object>map(TreeView::digest).toList();
     }
 }

@@ -2,7 +2,7 @@ package coterie.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.storage.lmdb.LogFolder;
+import coterie.storage.lmdb.LogDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -18,20 +18,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class CommitLogTest {
 
-    private static final long RUN = 0xABCD_EF01_2345_6789L;
-    private static final int HALF_A_SEGMENT = (int) LogFolder.SEGMENT_BYTES / 2 - Header.BYTES;
+    private static final long RUN_ID = 0xABCD_EF01_2345_6789L;
+    private static final int HALF_A_SEGMENT =
+            (int) LogDirectory.SEGMENT_BYTES / 2 - EntryHeader.BYTES;
 
     @TempDir Path directory;
 
-    private CommitLog open(long run) throws IOException {
-        CommitLog log = CommitLog.open(LogFolder.of(directory));
-        log.begin(run);
+    private CommitLog open(long runId) throws IOException {
+        CommitLog log = CommitLog.open(LogDirectory.of(directory));
+        log.beginRun(runId);
         return log;
     }
 
     private static long append(CommitLog log, long number, byte[] bytes) throws IOException {
-        log.draft().bytes(bytes);
-        log.place();
+        log.beginEntry().bytes(bytes);
+        log.reserveSpace();
         return log.append(number);
     }
 
@@ -43,8 +44,8 @@ final class CommitLogTest {
         return ("entry " + number).getBytes(StandardCharsets.UTF_8);
     }
 
-    private Tail tail(long run, long after) throws IOException {
-        return CommitLog.open(LogFolder.of(directory)).tail(run, after);
+    private LogTail tail(long runId, long after) throws IOException {
+        return CommitLog.open(LogDirectory.of(directory)).tail(runId, after);
     }
 
     private Path file(int segment) {
@@ -70,238 +71,246 @@ final class CommitLogTest {
     }
 
     @Test
-    void holdsWhatWasAppendedBehindAnyNumber() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void tailReturnsEntriesAfterGivenNumber() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             for (long number = 5; number <= 9; number++) {
                 append(log, number);
             }
         }
-        Tail tail = tail(RUN, 6);
-        assertThat(tail.numbers()).containsExactly(7L, 8L, 9L);
-        assertThat(tail.isDamaged()).isFalse();
+        LogTail tail = tail(RUN_ID, 6);
+        assertThat(tail.entryNumbers()).containsExactly(7L, 8L, 9L);
+        assertThat(tail.hasGap()).isFalse();
         assertThat(tail.read(8).array()).endsWith(bytes(8));
-        assertThat(tail(RUN, 9).numbers()).isEmpty();
+        assertThat(tail(RUN_ID, 9).entryNumbers()).isEmpty();
     }
 
     @Test
-    void aLogThatIsNotThereIsEmpty() throws IOException {
-        assertThat(tail(RUN, 0).numbers()).isEmpty();
-        assertThat(CommitLog.open(LogFolder.of(directory)).latest().numbers()).isEmpty();
+    void missingLogIsEmpty() throws IOException {
+        assertThat(tail(RUN_ID, 0).entryNumbers()).isEmpty();
+        assertThat(CommitLog.open(LogDirectory.of(directory)).latestTail().entryNumbers())
+                .isEmpty();
         assertThat(files()).isEmpty();
     }
 
     @Test
-    void anEntryThatWasCutShortAnywhereIsTheEnd() throws IOException {
-        byte[] last = new byte[2 * Segment.PAGE_BYTES];
-        new Random(1).nextBytes(last);
-        try (CommitLog log = open(RUN)) {
+    void lastEntryTornAtAnyByteEndsLogWithoutGap() throws IOException {
+        byte[] lastEntry = new byte[2 * Segment.PAGE_BYTES];
+        new Random(1).nextBytes(lastEntry);
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1);
             append(log, 2);
-            append(log, 3, last);
+            append(log, 3, lastEntry);
         }
-        byte[] whole = Files.readAllBytes(file(0));
+        byte[] intact = Files.readAllBytes(file(0));
         int start = 2 * Segment.PAGE_BYTES;
-        int end = start + Header.BYTES + last.length;
+        int end = start + EntryHeader.BYTES + lastEntry.length;
         for (int cut = start; cut < end; cut += cut < start + 100 || cut > end - 100 ? 1 : 97) {
-            byte[] torn = whole.clone();
+            byte[] torn = intact.clone();
             Arrays.fill(torn, cut, end, (byte) 0);
             Files.write(file(0), torn);
-            Tail tail = tail(RUN, 0);
-            assertThat(tail.numbers()).as("cut at %d", cut).containsExactly(1L, 2L);
-            assertThat(tail.isDamaged()).as("cut at %d", cut).isFalse();
+            LogTail tail = tail(RUN_ID, 0);
+            assertThat(tail.entryNumbers()).as("cut at %d", cut).containsExactly(1L, 2L);
+            assertThat(tail.hasGap()).as("cut at %d", cut).isFalse();
         }
     }
 
     @Test
-    void anEntryThatIsWrongBeforeOneThatIsWholeIsDamage() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void corruptEntryBeforeIntactEntryIsAGap() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1);
             append(log, 2);
             append(log, 3);
         }
-        byte[] whole = Files.readAllBytes(file(0));
-        for (int at = 0; at < Header.BYTES + bytes(2).length; at++) {
-            byte[] altered = whole.clone();
-            altered[Segment.PAGE_BYTES + at] ^= 4;
-            Files.write(file(0), altered);
-            Tail tail = tail(RUN, 0);
-            assertThat(tail.numbers()).as("byte %d", at).containsExactly(1L, 3L);
-            assertThat(tail.isDamaged()).as("byte %d", at).isTrue();
-            assertThat(tail(RUN, 2).isDamaged()).as("nobody needs it any more").isFalse();
+        byte[] intact = Files.readAllBytes(file(0));
+        for (int offset = 0; offset < EntryHeader.BYTES + bytes(2).length; offset++) {
+            byte[] corrupted = intact.clone();
+            corrupted[Segment.PAGE_BYTES + offset] ^= 4;
+            Files.write(file(0), corrupted);
+            LogTail tail = tail(RUN_ID, 0);
+            assertThat(tail.entryNumbers()).as("byte %d", offset).containsExactly(1L, 3L);
+            assertThat(tail.hasGap()).as("byte %d", offset).isTrue();
+            assertThat(tail(RUN_ID, 2).hasGap()).as("nobody needs it any more").isFalse();
         }
     }
 
     @Test
-    void theFirstNeededEntryThatIsWrongIsDamageToo() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void corruptFirstEntryIsAGap() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1);
             append(log, 2);
         }
-        byte[] altered = Files.readAllBytes(file(0));
-        altered[Header.BYTES] ^= 1;
-        Files.write(file(0), altered);
-        assertThat(tail(RUN, 0).isDamaged()).isTrue();
+        byte[] corrupted = Files.readAllBytes(file(0));
+        corrupted[EntryHeader.BYTES] ^= 1;
+        Files.write(file(0), corrupted);
+        assertThat(tail(RUN_ID, 0).hasGap()).isTrue();
     }
 
     @Test
-    void segmentsThatNobodyNeedsAreUsedAgainAndTheirEntriesDoNotComeBack() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void releasedSegmentsAreReusedAndTheirOldEntriesIgnored() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             for (long number = 1; number <= 100; number++) {
                 append(log, number, new byte[HALF_A_SEGMENT]);
-                log.release(number - 3);
+                log.releaseUpTo(number - 3);
             }
             assertThat(files()).hasSizeLessThanOrEqualTo(4);
             append(log, 101);
         }
-        assertThat(tail(RUN, 97).numbers()).containsExactly(98L, 99L, 100L, 101L);
-        assertThat(tail(RUN, 97).isDamaged()).isFalse();
-        assertThat(tail(RUN, 101).numbers()).isEmpty();
+        assertThat(tail(RUN_ID, 97).entryNumbers()).containsExactly(98L, 99L, 100L, 101L);
+        assertThat(tail(RUN_ID, 97).hasGap()).isFalse();
+        assertThat(tail(RUN_ID, 101).entryNumbers()).isEmpty();
     }
 
     @Test
-    void aSingleSegmentThatNobodyNeedsIsWrittenOverFromItsBeginning() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void onlySegmentIsOverwrittenOnceReleased() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1, new byte[HALF_A_SEGMENT]);
             append(log, 2, new byte[HALF_A_SEGMENT]);
-            log.release(2);
+            log.releaseUpTo(2);
             append(log, 3);
             assertThat(files()).hasSize(1);
         }
-        assertThat(tail(RUN, 2).numbers()).containsExactly(3L);
+        assertThat(tail(RUN_ID, 2).entryNumbers()).containsExactly(3L);
     }
 
     @Test
-    void aRunThatIsOverIsNotMixedWithTheNextOne() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void tailExcludesEntriesOfEarlierRun() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             for (long number = 1; number <= 5; number++) {
                 append(log, number);
             }
         }
-        try (CommitLog log = open(RUN + 1)) {
+        try (CommitLog log = open(RUN_ID + 1)) {
             append(log, 3);
             assertThat(files()).hasSize(1);
         }
-        assertThat(tail(RUN + 1, 2).numbers()).containsExactly(3L);
-        assertThat(tail(RUN + 1, 2).isDamaged()).isFalse();
+        assertThat(tail(RUN_ID + 1, 2).entryNumbers()).containsExactly(3L);
+        assertThat(tail(RUN_ID + 1, 2).hasGap()).isFalse();
     }
 
     @Test
-    void theLatestRunIsThatOfTheGreatestNumber() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void latestTailSelectsRunWithHighestEntryNumber() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             for (long number = 1; number <= 5; number++) {
                 append(log, number);
             }
         }
-        try (CommitLog log = open(RUN + 1)) {
+        try (CommitLog log = open(RUN_ID + 1)) {
             append(log, 7);
             append(log, 8);
         }
-        Tail latest = CommitLog.open(LogFolder.of(directory)).latest();
-        assertThat(latest.numbers()).containsExactly(7L, 8L);
-        assertThat(latest.isDamaged()).isFalse();
+        LogTail latest = CommitLog.open(LogDirectory.of(directory)).latestTail();
+        assertThat(latest.entryNumbers()).containsExactly(7L, 8L);
+        assertThat(latest.hasGap()).isFalse();
     }
 
     @Test
-    void nobodyMakesUpAnEntryInsideAValue() throws IOException {
-        byte[] within;
-        try (CommitLog log = open(RUN)) {
+    void entryEmbeddedInValueIsIgnored() throws IOException {
+        byte[] embeddedEntry;
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 2);
         }
-        within = Arrays.copyOf(Files.readAllBytes(file(0)), Segment.PAGE_BYTES);
+        embeddedEntry = Arrays.copyOf(Files.readAllBytes(file(0)), Segment.PAGE_BYTES);
         Files.delete(file(0));
         byte[] value = new byte[3 * Segment.PAGE_BYTES];
-        System.arraycopy(within, 0, value, Segment.PAGE_BYTES - Header.BYTES, Segment.PAGE_BYTES);
-        try (CommitLog log = open(RUN)) {
+        System.arraycopy(
+                embeddedEntry,
+                0,
+                value,
+                Segment.PAGE_BYTES - EntryHeader.BYTES,
+                Segment.PAGE_BYTES);
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1, value);
         }
-        assertThat(tail(RUN, 0).numbers()).as("inside one that is whole").containsExactly(1L);
+        assertThat(tail(RUN_ID, 0).entryNumbers())
+                .as("inside one that is whole")
+                .containsExactly(1L);
     }
 
     @Test
-    void ofTwoEntriesUnderOneNumberTheLaterAttemptIsInForce() throws IOException {
-        try (CommitLog log = open(RUN)) {
+    void laterAttemptWinsWhenTwoEntriesHaveSameNumber() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1);
             append(log, 2, new byte[HALF_A_SEGMENT]);
         }
-        byte[] attempted = Files.readAllBytes(file(0));
+        byte[] firstAttempt = Files.readAllBytes(file(0));
         Files.delete(file(0));
-        try (CommitLog log = open(RUN)) {
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1);
             append(log, 2, new byte[HALF_A_SEGMENT]);
             append(log, 2);
         }
-        Files.write(file(1), attempted);
-        assertThat(tail(RUN, 0).read(2).array()).endsWith(bytes(2));
+        Files.write(file(1), firstAttempt);
+        assertThat(tail(RUN_ID, 0).read(2).array()).endsWith(bytes(2));
     }
 
     @Test
-    void anEntryLargerThanASegmentHasOneOfItsOwnThatIsUsedAgain() throws IOException {
-        byte[] large = new byte[3 * (int) LogFolder.SEGMENT_BYTES];
+    void oversizedEntryGetsLargerSegmentThatIsReused() throws IOException {
+        byte[] large = new byte[3 * (int) LogDirectory.SEGMENT_BYTES];
         large[large.length - 1] = 7;
-        try (CommitLog log = open(RUN)) {
+        try (CommitLog log = open(RUN_ID)) {
             append(log, 1);
             append(log, 2, large);
-            log.release(2);
+            log.releaseUpTo(2);
             append(log, 3, large);
             append(log, 4);
             assertThat(files()).hasSize(2);
         }
-        Tail tail = tail(RUN, 2);
-        assertThat(tail.numbers()).containsExactly(3L, 4L);
+        LogTail tail = tail(RUN_ID, 2);
+        assertThat(tail.entryNumbers()).containsExactly(3L, 4L);
         assertThat(tail.read(3).array()).isEqualTo(large);
     }
 
     @Test
-    void aSegmentWhoseMakingWasCutShortGoes() throws IOException {
+    void partiallyCreatedSegmentIsDeleted() throws IOException {
         Files.write(file(3), new byte[10_000]);
-        try (CommitLog log = open(RUN)) {
+        try (CommitLog log = open(RUN_ID)) {
             assertThat(files()).isEmpty();
             append(log, 1);
         }
-        assertThat(tail(RUN, 0).numbers()).containsExactly(1L);
+        assertThat(tail(RUN_ID, 0).entryNumbers()).containsExactly(1L);
     }
 
     @Test
-    void aLargerBatchFindsItsSegmentsAgain() throws IOException {
-        long batchBytes = CommitLog.USUAL_SPARE_BYTES + 2 * LogFolder.SEGMENT_BYTES;
-        try (CommitLog log = open(RUN)) {
-            log.keepSpare(batchBytes);
-            long last = batchBytes / LogFolder.SEGMENT_BYTES + 3;
-            for (long number = 1; number <= last; number++) {
+    void raisedSpareLimitKeepsMoreSegments() throws IOException {
+        long batchBytes = CommitLog.DEFAULT_SPARE_BYTES + 2 * LogDirectory.SEGMENT_BYTES;
+        try (CommitLog log = open(RUN_ID)) {
+            log.setMaxSpareBytes(batchBytes);
+            long lastNumber = batchBytes / LogDirectory.SEGMENT_BYTES + 3;
+            for (long number = 1; number <= lastNumber; number++) {
                 append(log, number, new byte[2 * HALF_A_SEGMENT]);
             }
-            log.release(last);
-            assertThat(totalBytes()).isEqualTo(batchBytes + LogFolder.SEGMENT_BYTES);
+            log.releaseUpTo(lastNumber);
+            assertThat(totalBytes()).isEqualTo(batchBytes + LogDirectory.SEGMENT_BYTES);
         }
     }
 
     @Test
-    void theMemoryOfADraftIsKeptForTheNextUpToItsBound() throws IOException {
-        try (CommitLog log = open(RUN)) {
-            log.keepDraft(4 << 20);
+    void entryBufferIsReusedUpToItsLimit() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
+            log.setMaxBufferBytes(4 << 20);
 
-            log.draft().zeros(3 << 20);
-            assertThat(log.draft().array().length).isGreaterThan(3 << 20);
+            log.beginEntry().zeros(3 << 20);
+            assertThat(log.beginEntry().array().length).isGreaterThan(3 << 20);
 
-            log.draft().zeros(5 << 20);
-            assertThat(log.draft().array().length).isLessThan(1 << 20);
+            log.beginEntry().zeros(5 << 20);
+            assertThat(log.beginEntry().array().length).isLessThan(1 << 20);
         }
     }
 
     @Test
-    void noMoreIsKeptForLaterThanTheBound() throws IOException {
-        try (CommitLog log = open(RUN)) {
-            long last = 2 * CommitLog.USUAL_SPARE_BYTES / LogFolder.SEGMENT_BYTES + 2;
+    void spareSegmentsBeyondLimitAreDeleted() throws IOException {
+        try (CommitLog log = open(RUN_ID)) {
+            long lastNumber = 2 * CommitLog.DEFAULT_SPARE_BYTES / LogDirectory.SEGMENT_BYTES + 2;
             List<Long> sizes = new ArrayList<>();
-            for (long number = 1; number <= last; number++) {
+            for (long number = 1; number <= lastNumber; number++) {
                 append(log, number, new byte[2 * HALF_A_SEGMENT]);
                 sizes.add(totalBytes());
             }
-            assertThat(sizes.getLast()).isGreaterThan(2 * CommitLog.USUAL_SPARE_BYTES);
-            log.release(last);
+            assertThat(sizes.getLast()).isGreaterThan(2 * CommitLog.DEFAULT_SPARE_BYTES);
+            log.releaseUpTo(lastNumber);
             assertThat(totalBytes())
-                    .isEqualTo(CommitLog.USUAL_SPARE_BYTES + LogFolder.SEGMENT_BYTES);
-            append(log, last + 1);
+                    .isEqualTo(CommitLog.DEFAULT_SPARE_BYTES + LogDirectory.SEGMENT_BYTES);
+            append(log, lastNumber + 1);
         }
     }
 }

@@ -1,8 +1,8 @@
 package coterie.storage.merkle;
 
-import static coterie.storage.merkle.Examples.FLAT;
-import static coterie.storage.merkle.Examples.KEYS;
-import static coterie.storage.merkle.Examples.PARTITION;
+import static coterie.storage.merkle.MerkleExamples.KEYS;
+import static coterie.storage.merkle.MerkleExamples.PARTITION;
+import static coterie.storage.merkle.MerkleExamples.SHALLOW_SHAPE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,112 +20,113 @@ import org.junit.jupiter.api.Test;
 class RehashTest {
 
     private static final Comparator<Key> ORDER =
-            ((Comparator<Key>) (one, other) -> Long.compareUnsigned(one.hash(), other.hash()))
+            ((Comparator<Key>) (a, b) -> Long.compareUnsigned(a.hash(), b.hash()))
                     .thenComparing(Comparator.naturalOrder());
-    private static final int LAST_LEAF = FLAT.leaves() - 1;
+    private static final int LAST_LEAF = SHALLOW_SHAPE.leafCount() - 1;
 
     /** A store with damage that may not yet have been met, and its forest. */
     private static final class Store {
         private final TreeMap<Key, TreeContribution> records = new TreeMap<>(ORDER);
-        private final TreeSet<Key> damaged = new TreeSet<>(ORDER);
+        private final TreeSet<Key> corruptKeys = new TreeSet<>(ORDER);
         private final SplittableRandom random;
-        private final Forest forest;
-        private int stretches;
+        private final MerkleForest forest;
+        private int rehashSteps;
 
         Store(long seed) {
             random = new SplittableRandom(seed);
             for (int i = 0; i < 100; i++) {
                 Key key = KEYS.get(random.nextInt(KEYS.size()));
-                records.put(key, Examples.counted(key, random));
+                records.put(key, MerkleExamples.randomContribution(key, random));
             }
-            forest = new Forest(FLAT, false);
+            forest = new MerkleForest(SHALLOW_SHAPE, false);
         }
 
         void change() {
             Key key = KEYS.get(random.nextInt(KEYS.size()));
-            boolean wasDamaged = damaged.remove(key);
-            TreeContribution after = random.nextInt(4) == 0 ? null : Examples.counted(key, random);
+            boolean wasCorrupt = corruptKeys.remove(key);
+            TreeContribution after =
+                    random.nextInt(4) == 0 ? null : MerkleExamples.randomContribution(key, random);
             TreeContribution before = after == null ? records.remove(key) : records.put(key, after);
             forest.apply(
                     new RecordChange(
-                            PARTITION, key, wasDamaged ? null : before, after, wasDamaged));
+                            PARTITION, key, wasCorrupt ? null : before, after, wasCorrupt));
         }
 
-        void damage() {
+        void corruptRandomRecord() {
             if (!records.isEmpty()) {
                 Key key = records.ceilingKey(KEYS.get(random.nextInt(KEYS.size())));
-                damaged.add(key == null ? records.firstKey() : key);
+                corruptKeys.add(key == null ? records.firstKey() : key);
             }
         }
 
-        void heal() {
-            damaged.pollFirst();
+        void undoCorruption() {
+            corruptKeys.pollFirst();
         }
 
-        void meetDamage() {
-            Key key = damaged.ceiling(KEYS.get(random.nextInt(KEYS.size())));
+        void reportRandomCorruption() {
+            Key key = corruptKeys.ceiling(KEYS.get(random.nextInt(KEYS.size())));
             if (key != null) {
-                forest.damaged(PARTITION, key);
+                forest.onCorruptRecord(PARTITION, key);
             }
         }
 
         /** One step; false if there was nothing to do. */
-        boolean rehash(int first, int last, int most) {
-            LeafRange stretch = forest.next(PARTITION, first, last);
-            if (stretch == null) {
+        boolean rehash(int first, int last, int maxRecords) {
+            RehashRange leafRange = forest.nextUntrustedRange(PARTITION, first, last);
+            if (leafRange == null) {
                 return false;
             }
-            stretches++;
-            int left = most;
+            rehashSteps++;
+            int remaining = maxRecords;
             for (Map.Entry<Key, TreeContribution> entry : records.entrySet()) {
                 Key key = entry.getKey();
-                Key after = stretch.after();
-                boolean behind = after != null && ORDER.compare(key, after) <= 0;
-                if (behind || !stretch.range().contains(key.hash())) {
+                Key after = leafRange.after();
+                boolean isAlreadyScanned = after != null && ORDER.compare(key, after) <= 0;
+                if (isAlreadyScanned || !leafRange.hashRange().contains(key.hash())) {
                     continue;
                 }
-                if (left-- == 0) {
+                if (remaining-- == 0) {
                     return true;
                 }
-                TreeContribution counted = damaged.contains(key) ? null : entry.getValue();
-                forest.count(PARTITION, stretch, key, counted);
+                TreeContribution contribution = corruptKeys.contains(key) ? null : entry.getValue();
+                forest.addScannedRecord(PARTITION, leafRange, key, contribution);
             }
-            forest.end(PARTITION, stretch);
+            forest.finishRange(PARTITION, leafRange);
             return true;
         }
 
-        void rehashAll(int most) {
-            for (int steps = 0; rehash(0, LAST_LEAF, most); steps++) {
+        void rehashAll(int maxRecords) {
+            for (int steps = 0; rehash(0, LAST_LEAF, maxRecords); steps++) {
                 assertThat(steps).isLessThan(10_000);
             }
         }
 
-        Forest fromScratch() {
-            Forest scratch = new Forest(FLAT, true);
-            records.forEach((key, counted) -> {
-                if (!damaged.contains(key)) {
-                    scratch.apply(new RecordChange(PARTITION, key, null, counted, false));
+        MerkleForest fromScratch() {
+            MerkleForest rebuilt = new MerkleForest(SHALLOW_SHAPE, true);
+            records.forEach((key, contribution) -> {
+                if (!corruptKeys.contains(key)) {
+                    rebuilt.apply(new RecordChange(PARTITION, key, null, contribution, false));
                 }
             });
-            return scratch;
+            return rebuilt;
         }
     }
 
     @Test
-    void whileTheStoreChangesTheTreesBecomeThoseOfWhatIsStored() {
+    void rehashMatchesStoredRecordsDespiteConcurrentChanges() {
         Property.forAll(
                 80,
                 Gen.longs(),
                 seed -> {
                     Store store = new Store(seed);
                     for (int i = 0; i < 300; i++) {
-                        int first = store.random.nextInt(FLAT.leaves());
-                        int last = store.random.nextInt(first, FLAT.leaves());
+                        int first = store.random.nextInt(SHALLOW_SHAPE.leafCount());
+                        int last = store.random.nextInt(first, SHALLOW_SHAPE.leafCount());
                         switch (store.random.nextInt(8)) {
                             case 0 -> store.rehash(first, last, store.random.nextInt(1, 6));
                             case 1 -> {
                                 if (store.random.nextInt(10) == 0) {
-                                    store.forest.distrust(
+                                    store.forest.invalidate(
                                             PARTITION, first, Math.min(last, first + 3));
                                 }
                             }
@@ -133,16 +134,16 @@ class RehashTest {
                             default -> store.change();
                         }
                         if (store.forest.isTrusted(PARTITION)) {
-                            check(store);
+                            assertTreesMatchRecords(store);
                         }
                     }
                     store.rehashAll(3);
-                    check(store);
+                    assertTreesMatchRecords(store);
                 });
     }
 
     @Test
-    void aDamagedRecordThatWasMetCountsForNothingAndComesBackWhenItIsReplaced() {
+    void detectedCorruptRecordIsExcludedUntilReplaced() {
         Property.forAll(
                 80,
                 Gen.longs(),
@@ -150,77 +151,83 @@ class RehashTest {
                     Store store = new Store(seed);
                     for (int i = 0; i < 300; i++) {
                         switch (store.random.nextInt(8)) {
-                            case 0 -> store.damage();
-                            case 1, 2 -> store.meetDamage();
+                            case 0 -> store.corruptRandomRecord();
+                            case 1, 2 -> store.reportRandomCorruption();
                             case 3, 4, 5 -> store.rehash(0, LAST_LEAF, store.random.nextInt(1, 6));
                             default -> store.change();
                         }
                     }
-                    meetAll(store);
+                    reportAllCorruption(store);
                     store.rehashAll(3);
-                    check(store);
-                    int before = store.stretches;
-                    meetAll(store);
+                    assertTreesMatchRecords(store);
+                    int before = store.rehashSteps;
+                    reportAllCorruption(store);
                     store.rehashAll(3);
-                    assertThat(store.stretches).as("met again, and no work").isEqualTo(before);
+                    assertThat(store.rehashSteps).as("met again, and no work").isEqualTo(before);
                 });
     }
 
-    private static void meetAll(Store store) {
-        store.damaged.forEach(key -> store.forest.damaged(PARTITION, key));
+    private static void reportAllCorruption(Store store) {
+        store.corruptKeys.forEach(key -> store.forest.onCorruptRecord(PARTITION, key));
     }
 
     @Test
-    void aRecordThatReadsWellAgainIsTakenOutAsOneThatWasNeverCounted() {
+    void excludedRecordThatBecomesReadableIsNotSubtractedOnUpdate() {
         Store store = new Store(7);
-        store.damage();
+        store.corruptRandomRecord();
         store.rehashAll(100);
-        store.heal();
+        store.undoCorruption();
         Key key = store.records.firstKey();
-        store.records.forEach((each, counted) ->
-                store.forest.apply(new RecordChange(PARTITION, each, counted, counted, false)));
+        store.records.forEach((recordKey, contribution) ->
+                store.forest.apply(
+                        new RecordChange(PARTITION, recordKey, contribution, contribution, false)));
 
         assertThat(store.forest.isTrusted(PARTITION)).isTrue();
         assertThat(store.records).containsKey(key);
-        check(store);
+        assertTreesMatchRecords(store);
     }
 
-    private static void check(Store store) {
+    private static void assertTreesMatchRecords(Store store) {
         assertThat(store.forest.isTrusted(PARTITION)).isTrue();
-        assertThat(ForestTest.views(store.forest)).isEqualTo(ForestTest.views(store.fromScratch()));
+        assertThat(MerkleForestTest.views(store.forest))
+                .isEqualTo(MerkleForestTest.views(store.fromScratch()));
     }
 
     @Test
-    void beyondTheBoundOfRecordsLeftOutAnotherOneCostsItsLeafTheTrust() {
-        PartitionTrees trees = new PartitionTrees(Examples.DEEP, Examples.FIRST, false);
+    void corruptKeyBeyondRememberedLimitInvalidatesItsLeaf() {
+        PartitionTrees trees =
+                new PartitionTrees(
+                        MerkleExamples.DEEP_SHAPE, MerkleExamples.FIRST_PARTITION, false);
         TreeSet<Key> keys = new TreeSet<>(ORDER);
-        keys.addAll(Examples.keysOfFirst(PartitionTrees.MAX_LEFT_OUT + 1));
-        LeafRange stretch = trees.next(0, Examples.DEEP.leaves() - 1);
-        assertThat(stretch).isNotNull();
+        keys.addAll(MerkleExamples.keysOfFirstPartition(PartitionTrees.MAX_CORRUPT_KEYS + 1));
+        RehashRange leafRange =
+                trees.nextUntrustedRange(0, MerkleExamples.DEEP_SHAPE.leafCount() - 1);
+        assertThat(leafRange).isNotNull();
         for (Key key : keys) {
-            trees.count(stretch, key, null);
+            trees.addScannedRecord(leafRange, key, null);
         }
-        trees.end(stretch);
+        trees.finishRange(leafRange);
 
-        trees.damaged(keys.first());
+        trees.onCorruptRecord(keys.first());
         assertThat(trees.isTrusted()).isTrue();
-        trees.damaged(keys.last());
+        trees.onCorruptRecord(keys.last());
         assertThat(trees.isTrusted()).isFalse();
     }
 
     @Test
-    void aStepReadsAtLeastOneRecordAndNoMoreThanItsBound() {
-        assertThatThrownBy(() -> new Rehash(PARTITION, new LeafRun(0, 0, 0), false, 0, 1))
+    void rehashRejectsOutOfRangeLimits() {
+        assertThatThrownBy(() -> new Rehash(PARTITION, new LeafSpan(0, 0, 0), false, 0, 1))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() ->
                         new Rehash(
-                                PARTITION, new LeafRun(0, 0, 0), false, Rehash.MAX_RECORDS + 1, 1))
+                                PARTITION, new LeafSpan(0, 0, 0), false, Rehash.MAX_RECORDS + 1, 1))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() ->
-                        new Rehash(PARTITION, new LeafRun(0, 0, 0), false, 1, Rehash.MAX_BYTES + 1))
+                        new Rehash(
+                                PARTITION, new LeafSpan(0, 0, 0), false, 1, Rehash.MAX_BYTES + 1))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> new Rehash(PARTITION, new LeafRun(0, 2, 1), false, 1, 1))
+        assertThatThrownBy(() -> new Rehash(PARTITION, new LeafSpan(0, 2, 1), false, 1, 1))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThat(Rehash.all(PARTITION, FLAT).maxRecords()).isEqualTo(Rehash.MAX_RECORDS);
+        assertThat(Rehash.all(PARTITION, SHALLOW_SHAPE).maxRecords()).isEqualTo(Rehash.MAX_RECORDS);
     }
 }

@@ -27,13 +27,16 @@ class TreeShapeTest {
                     TreeShape shape =
                             new TreeShape(partitioner, random.nextInt(TreeShape.MAX_SPLITS + 1));
                     long hash = random.nextLong();
-                    LeafRun leaf =
-                            new LeafRun(shape.splits(), shape.leafOf(hash), shape.leafOf(hash));
-                    LeafRun other = leaf.withSplits(random.nextInt(TreeShape.MAX_SPLITS + 1));
-                    HashRange range = shape.range(partitioner.of(hash), other);
+                    LeafSpan leaf =
+                            new LeafSpan(shape.splits(), shape.leafOf(hash), shape.leafOf(hash));
+                    LeafSpan converted = leaf.withSplits(random.nextInt(TreeShape.MAX_SPLITS + 1));
+                    HashRange range = shape.range(partitioner.of(hash), converted);
 
                     assertThat(range.contains(hash)).isTrue();
-                    assertThat(shape.range(partitioner.of(hash), other.simplified()))
+                    assertThat(
+                                    shape.range(
+                                            partitioner.of(hash),
+                                            converted.withoutSplitsIfPossible()))
                             .isEqualTo(range);
                 });
     }
@@ -45,13 +48,13 @@ class TreeShapeTest {
                 SHAPES,
                 shape -> {
                     PartitionId partition = PartitionId.of(shape.partitioner().partitions() / 2);
-                    HashRange whole = shape.partitioner().range(partition);
+                    HashRange partitionRange = shape.partitioner().range(partition);
                     for (int level = 0; level <= shape.depth(); level++) {
                         int width = shape.width(level);
                         assertThat(shape.range(partition, level, 0).first())
-                                .isEqualTo(whole.first());
+                                .isEqualTo(partitionRange.first());
                         assertThat(shape.range(partition, level, width - 1).last())
-                                .isEqualTo(whole.last());
+                                .isEqualTo(partitionRange.last());
                         for (int i = 1; i < width; i++) {
                             assertThat(shape.range(partition, level, i).first())
                                     .isEqualTo(shape.range(partition, level, i - 1).last() + 1);
@@ -61,10 +64,10 @@ class TreeShapeTest {
     }
 
     @Test
-    void aHashLiesInTheRangeOfItsLeafAndOfAllThatStandAboveIt() {
+    void hashIsInRangeOfItsLeafAndAllAncestors() {
         Property.forAll(
                 5_000,
-                random -> new Object[] {SHAPES.from(random), random.nextLong()},
+                random -> new Object[] {SHAPES.generate(random), random.nextLong()},
                 example -> {
                     TreeShape shape = (TreeShape) example[0];
                     long hash = (long) example[1];
@@ -78,14 +81,14 @@ class TreeShapeTest {
     }
 
     @Test
-    void thereAreFewerLeavesWhereThereAreManyPartitions() {
-        assertThat(new TreeShape(new Partitioner(64)).leaves()).isEqualTo(4_096);
-        assertThat(new TreeShape(new Partitioner(256)).leaves()).isEqualTo(4_096);
-        assertThat(new TreeShape(new Partitioner(512)).leaves()).isEqualTo(256);
+    void treesHaveFewerLeavesAbove256Partitions() {
+        assertThat(new TreeShape(new Partitioner(64)).leafCount()).isEqualTo(4_096);
+        assertThat(new TreeShape(new Partitioner(256)).leafCount()).isEqualTo(4_096);
+        assertThat(new TreeShape(new Partitioner(512)).leafCount()).isEqualTo(256);
     }
 
     @Test
-    void aNodeThatIsNotThereIsRejected() {
+    void nonexistentNodeIsRejected() {
         TreeShape shape = new TreeShape(new Partitioner(64));
         assertThat(shape.contains(3, 4_095)).isTrue();
         assertThat(shape.contains(0, 0)).isTrue();

@@ -24,7 +24,11 @@ class VersionDigestTest {
 
     /** All that a digest may depend on. */
     private record Version(
-            Key key, CausalContext context, List<Dot> dots, List<Boolean> tombstones, int copies) {}
+            Key key,
+            CausalContext context,
+            List<Dot> dots,
+            List<Boolean> tombstones,
+            int replicaCount) {}
 
     private static final Gen<Key> KEYS =
             Gen.oneOf(List.of(key("b", "k"), key("b", "l"), key("bk", "l"), key("b", "k\0")));
@@ -34,43 +38,43 @@ class VersionDigestTest {
     }
 
     @Test
-    void isEqualExactlyWhereTheVersionsAreWhateverTheValues() {
+    void digestsAreEqualExactlyWhenVersionsAreEqualRegardlessOfValues() {
         Map<Version, VersionDigest> digests = new HashMap<>();
         Map<VersionDigest, Version> versions = new HashMap<>();
-        int[] repeated = new int[1];
+        int[] duplicateCount = new int[1];
 
         Property.forAll(
                 50_000,
                 random -> random,
                 random -> {
-                    Key key = KEYS.from(random);
-                    Siblings siblings = Examples.siblings().from(random);
-                    int copies = random.nextInt(1, 4);
-                    VersionDigest digest = VersionDigest.of(key, siblings, copies);
+                    Key key = KEYS.generate(random);
+                    Siblings siblings = MerkleExamples.siblings().generate(random);
+                    int replicaCount = random.nextInt(1, 4);
+                    VersionDigest digest = VersionDigest.of(key, siblings, replicaCount);
                     Version version =
                             new Version(
                                     key,
                                     siblings.context(),
                                     siblings.values().stream().map(Sibling::dot).toList(),
                                     siblings.values().stream().map(Sibling::isTombstone).toList(),
-                                    copies);
-                    VersionDigest sameVersion = digests.putIfAbsent(version, digest);
-                    Version sameDigest = versions.putIfAbsent(digest, version);
-                    assertThat(sameVersion).isIn(null, digest);
-                    assertThat(sameDigest).isIn(null, version);
-                    repeated[0] += sameVersion == null ? 0 : 1;
+                                    replicaCount);
+                    VersionDigest previousDigest = digests.putIfAbsent(version, digest);
+                    Version previousVersion = versions.putIfAbsent(digest, version);
+                    assertThat(previousDigest).isIn(null, digest);
+                    assertThat(previousVersion).isIn(null, version);
+                    duplicateCount[0] += previousDigest == null ? 0 : 1;
                 });
 
         assertThat(digests).hasSizeGreaterThan(1_000);
-        assertThat(repeated[0]).isGreaterThan(1_000);
+        assertThat(duplicateCount[0]).isGreaterThan(1_000);
     }
 
     @Test
-    void isTheOneThatItHasAlwaysBeen() {
+    void digestMatchesGoldenValues() {
         Dot dot = new Dot(new Actor(0x0123456789ABCDEFL, 7), 9);
         Siblings written =
                 Siblings.of(
-                        CausalContext.EMPTY.withVector(dot),
+                        CausalContext.EMPTY.withAllUpTo(dot),
                         List.of(new Sibling(dot, 1, new Content("text/plain", new byte[] {1}))));
         Siblings deleted =
                 Siblings.of(
@@ -106,7 +110,7 @@ class VersionDigestTest {
     }
 
     @Test
-    void isMurmurHash3() {
+    void hashMatchesReferenceMurmurHash3() {
         byte[] fox = "The quick brown fox jumps over the lazy dog".getBytes(StandardCharsets.UTF_8);
         assertThat(ReferenceMurmur3.of(fox).toString())
                 .isEqualTo("e34bbc7bbc071b6c7a433ca9c49a9347");
@@ -118,7 +122,7 @@ class VersionDigestTest {
                     Murmur3 hash = new Murmur3();
                     words.forEach(hash::add);
                     long[] array = words.stream().mapToLong(word -> word).toArray();
-                    assertThat(hash.end()).isEqualTo(ReferenceMurmur3.of(bytes(array)));
+                    assertThat(hash.finish()).isEqualTo(ReferenceMurmur3.of(bytes(array)));
                 });
     }
 
@@ -132,15 +136,15 @@ class VersionDigestTest {
     }
 
     @Test
-    void addsUpInAnyOrderAndLeavesASumAsItCame() {
+    void plusIsOrderIndependentAndMinusUndoesIt() {
         Gen<VersionDigest> gen = random -> new VersionDigest(random.nextLong(), random.nextLong());
         Property.forAll(
                 1_000,
                 Gen.lists(gen, 3, 3),
-                three -> {
-                    VersionDigest a = three.get(0);
-                    VersionDigest b = three.get(1);
-                    VersionDigest c = three.get(2);
+                digests -> {
+                    VersionDigest a = digests.get(0);
+                    VersionDigest b = digests.get(1);
+                    VersionDigest c = digests.get(2);
                     assertThat(a.plus(b).plus(c)).isEqualTo(c.plus(a).plus(b));
                     assertThat(a.plus(b).minus(a)).isEqualTo(b);
                     assertThat(a.minus(a).isNone()).isTrue();

@@ -3,7 +3,7 @@ package coterie.storage.table;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.NodeId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -15,13 +15,13 @@ class SideTableSummaryTest {
     private static final NodeId TARGET = new NodeId("n2");
     private static final int HINTS = 100;
 
-    private int delivered;
-    private int passed;
+    private int deliveredHints;
+    private int scannedRows;
 
     /**
      * The order of hints, in which a walk has to pass the delivered ones, as it does until a drain.
      */
-    private final class Order implements Rows {
+    private final class FakeOrderIndex implements Rows {
         @Override
         public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
             return null;
@@ -32,8 +32,8 @@ class SideTableSummaryTest {
             for (int order = 0; order < HINTS; order++) {
                 byte[] key = RowKeys.hintOrder(TARGET, order);
                 if (Arrays.compareUnsigned(key, from) >= 0) {
-                    passed++;
-                    if (order >= delivered
+                    scannedRows++;
+                    if (order >= deliveredHints
                             && !visitor.visit(
                                     ByteBuffer.wrap(key),
                                     ByteBuffer.allocate(Long.BYTES).putLong(0, order))) {
@@ -44,22 +44,23 @@ class SideTableSummaryTest {
         }
 
         @Override
-        public void damaged(ShardTable table, MalformedException cause) {
+        public void reportCorruption(ShardTable table, MalformedException cause) {
             throw new AssertionError(cause);
         }
     }
 
     @Test
-    void theOldestHintIsFoundWithoutPassingAllThatWereDelivered() {
-        SideTableSummary ledger = SideTableSummary.EMPTY;
-        for (; delivered < HINTS; delivered++) {
+    void oldestHintIsFoundWithoutRescanningDeliveredHints() {
+        SideTableSummary summary = SideTableSummary.EMPTY;
+        for (; deliveredHints < HINTS; deliveredHints++) {
             RowChanges changes = new RowChanges(() -> new TreeMap<>(Arrays::compareUnsigned));
-            changes.grow(TARGET, delivered == 0 ? HINTS : -1, 0);
-            ledger = ledger.after(changes, new Order());
+            changes.addHintDelta(TARGET, deliveredHints == 0 ? HINTS : -1, 0);
+            summary = summary.afterCommit(changes, new FakeOrderIndex());
 
-            assertThat(ledger.hints().values())
-                    .containsExactly(new HintCount(TARGET, HINTS - delivered, 0, delivered));
+            assertThat(summary.hints().values())
+                    .containsExactly(
+                            new HintBacklog(TARGET, HINTS - deliveredHints, 0, deliveredHints));
         }
-        assertThat(passed).isLessThan(2 * HINTS);
+        assertThat(scannedRows).isLessThan(2 * HINTS);
     }
 }

@@ -16,46 +16,47 @@ class CausalContextTest {
      * Every dot of a small world: actors whose births differ under two incarnations, one of them
      * negative.
      */
-    private static final List<Dot> ALL = all();
+    private static final List<Dot> ALL_DOTS = allDots();
 
-    private static List<Dot> all() {
+    private static List<Dot> allDots() {
         List<Dot> dots = new ArrayList<>();
         for (long incarnation : new long[] {1, -1}) {
-            for (long birth = 1; birth <= 3; birth++) {
-                for (long counter = birth; counter <= birth + 5; counter++) {
-                    dots.add(new Dot(new Actor(incarnation, birth), counter));
+            for (long firstCounter = 1; firstCounter <= 3; firstCounter++) {
+                for (long counter = firstCounter; counter <= firstCounter + 5; counter++) {
+                    dots.add(new Dot(new Actor(incarnation, firstCounter), counter));
                 }
             }
         }
         return dots;
     }
 
-    private static final Gen<List<Dot>> DOTS = Gen.lists(Gen.oneOf(ALL), 0, 8);
+    private static final Gen<List<Dot>> DOTS = Gen.lists(Gen.oneOf(ALL_DOTS), 0, 8);
 
-    private static boolean covers(List<Dot> vector, List<Dot> singles, Dot dot) {
-        boolean under =
+    private static boolean covers(List<Dot> vector, List<Dot> singleDots, Dot dot) {
+        boolean isCoveredByVector =
                 vector.stream()
-                        .anyMatch(top ->
-                                top.actor().equals(dot.actor()) && dot.counter() <= top.counter());
-        return under || singles.contains(dot);
+                        .anyMatch(entry ->
+                                entry.actor().equals(dot.actor())
+                                        && dot.counter() <= entry.counter());
+        return isCoveredByVector || singleDots.contains(dot);
     }
 
     @Test
-    void aContextCoversExactlyItsPartsWhateverTheirOrder() {
+    void contextCoversExactlyItsVectorAndSingleDotsInAnyInputOrder() {
         Property.forAll(
                 2_000,
                 Gen.lists(DOTS, 2, 2),
                 parts -> {
                     List<Dot> vector = parts.getFirst();
-                    List<Dot> singles = parts.getLast();
-                    CausalContext context = CausalContext.of(vector, singles);
-                    ALL.forEach(dot ->
+                    List<Dot> singleDots = parts.getLast();
+                    CausalContext context = CausalContext.of(vector, singleDots);
+                    ALL_DOTS.forEach(dot ->
                             assertThat(context.covers(dot))
-                                    .isEqualTo(covers(vector, singles, dot)));
-                    List<Dot> shuffled = new ArrayList<>(singles);
+                                    .isEqualTo(covers(vector, singleDots, dot)));
+                    List<Dot> shuffled = new ArrayList<>(singleDots);
                     Collections.reverse(shuffled);
                     assertThat(CausalContext.of(vector.reversed(), shuffled)).isEqualTo(context);
-                    assertThat(CausalContext.of(context.vector(), context.singles()))
+                    assertThat(CausalContext.of(context.vector(), context.singleDots()))
                             .isEqualTo(context);
                     assertCanonical(context);
                 });
@@ -64,13 +65,16 @@ class CausalContextTest {
     private static void assertCanonical(CausalContext context) {
         assertThat(context.vector()).isSorted();
         assertThat(context.vector()).extracting(Dot::actor).doesNotHaveDuplicates();
-        assertThat(context.singles()).isSorted().doesNotHaveDuplicates().noneMatch(Dot::isBirth);
-        context.singles()
+        assertThat(context.singleDots())
+                .isSorted()
+                .doesNotHaveDuplicates()
+                .noneMatch(Dot::isFirstOfActor);
+        context.singleDots()
                 .forEach(dot -> assertThat(covers(context.vector(), List.of(), dot)).isFalse());
     }
 
     @Test
-    void aJoinIsTheUnionAndHasOneForm() {
+    void joinIsTheCanonicalUnion() {
         Property.forAll(
                 2_000,
                 Gen.lists(DOTS, 6, 6),
@@ -79,7 +83,7 @@ class CausalContextTest {
                     CausalContext b = CausalContext.of(parts.get(2), parts.get(3));
                     CausalContext c = CausalContext.of(parts.get(4), parts.get(5));
                     CausalContext joined = a.join(b);
-                    ALL.forEach(dot ->
+                    ALL_DOTS.forEach(dot ->
                             assertThat(joined.covers(dot))
                                     .isEqualTo(a.covers(dot) || b.covers(dot)));
                     assertCanonical(joined);
@@ -92,7 +96,7 @@ class CausalContextTest {
     }
 
     @Test
-    void onesCoveringAnotherIsThatOfEveryDotInIt() {
+    void contextCoversAnotherExactlyWhenItCoversAllItsEntries() {
         Property.forAll(
                 2_000,
                 Gen.lists(DOTS, 4, 4),
@@ -101,78 +105,84 @@ class CausalContextTest {
                     CausalContext b = CausalContext.of(parts.get(2), parts.get(3));
                     // A vector entry claims dots that were never issued, so it is covered by
                     // another entry alone.
-                    boolean vectors =
-                            b.vector().stream().allMatch(top -> covers(a.vector(), List.of(), top));
-                    boolean singles = b.singles().stream().allMatch(a::covers);
-                    assertThat(a.covers(b)).isEqualTo(vectors && singles);
+                    boolean coversVector =
+                            b.vector().stream()
+                                    .allMatch(entry -> covers(a.vector(), List.of(), entry));
+                    boolean coversSingles = b.singleDots().stream().allMatch(a::covers);
+                    assertThat(a.covers(b)).isEqualTo(coversVector && coversSingles);
                 });
     }
 
     @Test
-    void whatIsTakenOutIsCoveredNoLongerAndAllElseIs() {
+    void withoutRemovesOnlyCoveredEntries() {
         Property.forAll(
                 2_000,
                 Gen.lists(DOTS, 4, 4),
                 parts -> {
                     CausalContext a = CausalContext.of(parts.get(0), parts.get(1));
                     CausalContext b = CausalContext.of(parts.get(2), parts.get(3));
-                    CausalContext left = a.without(b);
-                    CausalContext common = a.common(b);
-                    assertCanonical(left);
+                    CausalContext difference = a.without(b);
+                    CausalContext common = a.commonEntries(b);
+                    assertCanonical(difference);
                     assertCanonical(common);
-                    assertThat(left.join(b)).isEqualTo(a.join(b));
+                    assertThat(difference.join(b)).isEqualTo(a.join(b));
                     assertThat(a.without(a)).isEqualTo(CausalContext.EMPTY);
                     assertThat(a.covers(common) && b.covers(common)).isTrue();
                     assertThat(a.without(common).size()).isEqualTo(a.size() - common.size());
-                    left.vector()
-                            .forEach(top ->
-                                    assertThat(covers(b.vector(), List.of(), top)).isFalse());
+                    difference
+                            .vector()
+                            .forEach(entry ->
+                                    assertThat(covers(b.vector(), List.of(), entry)).isFalse());
                 });
     }
 
     @Test
-    void aGapStaysAGap() {
+    void singleDotDoesNotCoverGapBelowIt() {
         Actor actor = new Actor(1, 3);
         CausalContext context =
-                CausalContext.EMPTY.withVector(new Dot(actor, 16)).withSingle(new Dot(actor, 18));
+                CausalContext.EMPTY
+                        .withAllUpTo(new Dot(actor, 16))
+                        .withSingleDot(new Dot(actor, 18));
         assertThat(context.covers(new Dot(actor, 17))).isFalse();
         assertThat(context.greatestCounterOf(1)).isEqualTo(18);
         assertThat(context.greatestCounterOf(2)).isZero();
-        assertThat(context.withVector(new Dot(actor, 18)).singles()).isEmpty();
+        assertThat(context.withAllUpTo(new Dot(actor, 18)).singleDots()).isEmpty();
     }
 
     @Test
-    void aSingleDotThatIsItsActorsBirthStandsInTheVector() {
-        Dot birth = new Dot(new Actor(1, 17), 17);
-        assertThat(CausalContext.EMPTY.withSingle(birth))
-                .isEqualTo(CausalContext.EMPTY.withVector(birth));
+    void firstDotOfActorIsStoredInVector() {
+        Dot firstDot = new Dot(new Actor(1, 17), 17);
+        assertThat(CausalContext.EMPTY.withSingleDot(firstDot))
+                .isEqualTo(CausalContext.EMPTY.withAllUpTo(firstDot));
     }
 
     @Test
-    void aDotThatStandsForTwoValuesIsRaised() {
+    void mergeThrowsWhenOneDotHasTwoValues() {
         Dot dot = new Dot(new Actor(1, 1), 1);
         Dot other = new Dot(new Actor(2, 1), 1);
-        Siblings one =
+        Siblings original =
                 Siblings.of(
-                        CausalContext.EMPTY.withVector(dot),
+                        CausalContext.EMPTY.withAllUpTo(dot),
                         List.of(new Sibling(dot, 0, Tombstone.TOMBSTONE)));
         Siblings forged =
                 Siblings.of(
-                        CausalContext.EMPTY.withVector(dot),
+                        CausalContext.EMPTY.withAllUpTo(dot),
                         List.of(new Sibling(dot, 1, Tombstone.TOMBSTONE)));
-        Siblings more =
+        Siblings forgedWithExtraWrite =
                 forged.write(CausalContext.EMPTY, new Sibling(other, 0, Tombstone.TOMBSTONE));
-        assertThatThrownBy(() -> one.merge(forged)).isInstanceOf(DivergedException.class);
-        assertThatThrownBy(() -> one.merge(more)).isInstanceOf(DivergedException.class);
-        assertThatThrownBy(() -> more.merge(one)).isInstanceOf(DivergedException.class);
+        assertThatThrownBy(() -> original.merge(forged)).isInstanceOf(DivergedException.class);
+        assertThatThrownBy(() -> original.merge(forgedWithExtraWrite))
+                .isInstanceOf(DivergedException.class);
+        assertThatThrownBy(() -> forgedWithExtraWrite.merge(original))
+                .isInstanceOf(DivergedException.class);
     }
 
     @Test
-    void aDotIsNeverWrittenTwice() {
+    void writeThrowsWhenDotIsReused() {
         Dot dot = new Dot(new Actor(1, 1), 1);
         Sibling sibling = new Sibling(dot, 0, Tombstone.TOMBSTONE);
-        Siblings once = Siblings.NONE.write(CausalContext.EMPTY, sibling);
-        assertThatThrownBy(() -> once.write(CausalContext.EMPTY, sibling))
+        Siblings siblings = Siblings.NONE.write(CausalContext.EMPTY, sibling);
+        assertThatThrownBy(() -> siblings.write(CausalContext.EMPTY, sibling))
                 .isInstanceOf(IllegalStateException.class);
     }
 }

@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 final class DotTest {
 
     @Test
-    void aDotReadsTheSameWhereTheMachineHasOtherDigits() {
-        Locale before = Locale.getDefault();
+    void toStringUsesAsciiDigitsRegardlessOfLocale() {
+        Locale originalLocale = Locale.getDefault();
         Locale.setDefault(Locale.forLanguageTag("ar-EG-u-nu-arab"));
         try {
             assertThat(new Dot(new Actor(0x7f3a, 5), 12)).hasToString("0000000000007f3a.5:12");
         } finally {
-            Locale.setDefault(before);
+            Locale.setDefault(originalLocale);
         }
     }
 }

@@ -32,53 +32,57 @@ class SiblingsDeltaTest {
                     SplittableRandom random = new SplittableRandom(seed);
                     Siblings[] replicas = {Siblings.NONE, Siblings.NONE, Siblings.NONE};
                     for (long counter = 1; counter < 40; counter++) {
-                        int at = random.nextInt(REPLICAS);
+                        int sender = random.nextInt(REPLICAS);
                         Sibling written =
                                 sibling(
-                                        at,
+                                        sender,
                                         counter,
                                         random.nextInt(5) == 0
                                                 ? Tombstone.TOMBSTONE
                                                 : content(counter));
-                        CausalContext seen =
+                        CausalContext context =
                                 random.nextInt(4) == 0
                                         ? replicas[random.nextInt(REPLICAS)].context()
                                         : CausalContext.EMPTY;
-                        Siblings whole = replicas[at].write(seen, written);
-                        replicas[at] = whole;
-                        int to = random.nextInt(REPLICAS);
-                        Siblings held = replicas[to];
-                        SiblingsDelta delta = SiblingsDelta.of(whole, one -> !one.equals(written));
+                        Siblings sent = replicas[sender].write(context, written);
+                        replicas[sender] = sent;
+                        int receiver = random.nextInt(REPLICAS);
+                        Siblings receiverSiblings = replicas[receiver];
+                        SiblingsDelta delta =
+                                SiblingsDelta.of(sent, sibling -> !sibling.equals(written));
                         if (delta != null) {
-                            Siblings completed = delta.complete(held);
-                            boolean lacks =
-                                    whole.values().stream()
-                                            .anyMatch(one ->
-                                                    !one.equals(written)
-                                                            && !one.isTombstone()
-                                                            && !held.context().covers(one.dot()));
-                            assertThat(completed == null).isEqualTo(lacks);
-                            assertThat(held.merge(completed == null ? whole : completed))
-                                    .isEqualTo(held.merge(whole));
-                            assertThat(delta.outline().sizeBytes())
+                            Siblings completed = delta.fillInOmittedValues(receiverSiblings);
+                            boolean lacksValue =
+                                    sent.values().stream()
+                                            .anyMatch(sibling ->
+                                                    !sibling.equals(written)
+                                                            && !sibling.isTombstone()
+                                                            && !receiverSiblings
+                                                                    .context()
+                                                                    .covers(sibling.dot()));
+                            assertThat(completed == null).isEqualTo(lacksValue);
+                            assertThat(receiverSiblings.merge(completed == null ? sent : completed))
+                                    .isEqualTo(receiverSiblings.merge(sent));
+                            assertThat(delta.partialSiblings().sizeBytes())
                                     .isEqualTo(written.value().sizeBytes());
-                            outcomes[lacks ? 0 : 1]++;
+                            outcomes[lacksValue ? 0 : 1]++;
                         }
-                        replicas[to] = held.merge(whole);
+                        replicas[receiver] = receiverSiblings.merge(sent);
                     }
                 });
         assertThat(outcomes).doesNotContain(0);
     }
 
     @Test
-    void aDotThatWasIssuedTwiceIsNotTakenForTheSameValue() {
+    void deltaIsNotCompletedFromDifferentWriteWithSameDot() {
         Sibling first = sibling(0, 1, content(1));
         Sibling second = sibling(1, 1, content(2));
-        Siblings whole =
+        Siblings sent =
                 Siblings.NONE.write(CausalContext.EMPTY, first).write(CausalContext.EMPTY, second);
-        Siblings held =
+        Siblings receiverSiblings =
                 Siblings.NONE.write(CausalContext.EMPTY, new Sibling(first.dot(), 9, content(3)));
 
-        assertThat(SiblingsDelta.of(whole, first::equals).complete(held)).isNull();
+        assertThat(SiblingsDelta.of(sent, first::equals).fillInOmittedValues(receiverSiblings))
+                .isNull();
     }
 }

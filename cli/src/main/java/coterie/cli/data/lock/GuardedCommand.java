@@ -15,16 +15,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class GuardedCommand {
 
     /** A pause does not count the time that a machine sleeps, so that none may be long. */
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int ENDED_BY_SIGKILL = 128 + 9;
 
     private final ProcessTree processes;
     private final Watchdog watchdog;
     private final HeldLock lock;
-    private final AtomicBoolean isToEnd = new AtomicBoolean();
-    private boolean isLost;
-    private volatile String trouble = "no renewal succeeded in time";
+    private final AtomicBoolean hasPendingSignal = new AtomicBoolean();
+    private boolean isLockLost;
+    private volatile String lossReason = "no renewal succeeded in time";
 
     GuardedCommand(ProcessTree processes, Watchdog watchdog, HeldLock lock) {
         this.processes = processes;
@@ -40,53 +40,53 @@ final class GuardedCommand {
      * @throws IOException where the command cannot be started
      */
     int run(ProcessBuilder command) throws IOException, InterruptedException {
-        CompletableFuture<Integer> ended = new CompletableFuture<>();
-        Thread ending = new Thread(() -> endWithCommand(ended), "stop");
+        CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
+        Thread shutdownHook = new Thread(() -> onShutdown(exitStatus), "stop");
         // The hook comes first, or an early signal would leave the command running unguarded.
-        Runtime.getRuntime().addShutdownHook(ending);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         int status = ExitStatus.USAGE.code();
         try {
-            watchdog.expect(command, untilWatchdogActs());
+            watchdog.armBeforeStart(command, watchdogTimeout());
             status = watch(processes.start(command));
             return status;
         } finally {
             try {
                 release();
             } finally {
-                ended.complete(status);
+                exitStatus.complete(status);
             }
             try {
-                Runtime.getRuntime().removeShutdownHook(ending);
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException e) {
                 // The process is ending already, and the hook ends it with the command's status.
             }
         }
     }
 
-    private void endWithCommand(CompletableFuture<Integer> status) {
-        isToEnd.set(true);
+    private void onShutdown(CompletableFuture<Integer> status) {
+        hasPendingSignal.set(true);
         Runtime.getRuntime().halt(status.join());
     }
 
     private int watch(Process command) throws InterruptedException {
         long renewedNanos = ElapsedTime.nanos() - lock.ttlNanos();
-        long pauseNanos = Math.min(lock.ttlNanos() / 50, LONGEST_PAUSE_NANOS);
-        while (armWatchdog()) {
-            LockAction duty = lock.duty();
-            if (duty == LockAction.KILL) {
-                reportLoss();
+        long pauseNanos = Math.min(lock.ttlNanos() / 50, MAX_PAUSE_NANOS);
+        while (armWatchdogAndCheckRunning()) {
+            LockAction action = lock.dueAction();
+            if (action == LockAction.KILL) {
+                reportLockLost();
                 processes.kill();
                 break;
             }
-            if (duty == LockAction.TERMINATE && !isLost) {
-                reportLoss();
+            if (action == LockAction.TERMINATE && !isLockLost) {
+                reportLockLost();
                 processes.terminate();
-            } else if (isToEnd.getAndSet(false) && !isLost) {
-                processes.passOnSignal();
+            } else if (hasPendingSignal.getAndSet(false) && !isLockLost) {
+                processes.forwardSignal();
             }
             // A renewal that gets no answer does not keep the next from being tried.
-            boolean isDue = ElapsedTime.nanos() - renewedNanos >= lock.ttlNanos() / 6;
-            if (duty != LockAction.NOTHING && isDue) {
+            boolean isRenewalDue = ElapsedTime.nanos() - renewedNanos >= lock.ttlNanos() / 6;
+            if (action != LockAction.NOTHING && isRenewalDue) {
                 renewedNanos = ElapsedTime.nanos();
                 Thread.ofVirtual().start(this::renew);
             }
@@ -98,45 +98,45 @@ final class GuardedCommand {
         }
         watchdog.arm(List.of(), Duration.ZERO);
         int status = command.waitFor();
-        if (status == ENDED_BY_SIGKILL && lock.duty() == LockAction.KILL) {
-            reportLoss(); // the watchdog has acted while this process was stopped
+        if (status == ENDED_BY_SIGKILL && lock.dueAction() == LockAction.KILL) {
+            reportLockLost(); // the watchdog has acted while this process was stopped
         }
         return status;
     }
 
     /** Returns whether any process of the command is left. */
-    private boolean armWatchdog() {
+    private boolean armWatchdogAndCheckRunning() {
         List<ProcessHandle> roots = processes.roots();
-        watchdog.arm(roots, untilWatchdogActs());
+        watchdog.arm(roots, watchdogTimeout());
         return !roots.isEmpty();
     }
 
     /** After {@link LockAction#KILL} is due, and before the lock expires. */
-    private Duration untilWatchdogActs() {
-        return Duration.ofNanos(lock.ttlNanos() / 100 * 95 - lock.ageNanos());
+    private Duration watchdogTimeout() {
+        return Duration.ofNanos(lock.ttlNanos() / 100 * 95 - lock.nanosSinceRenewal());
     }
 
     private void renew() {
         try {
             if (!lock.renew()) {
-                trouble = "it is no longer held";
+                lossReason = "it is no longer held";
             }
         } catch (ProblemException | UnreachableException e) {
-            trouble = String.valueOf(e.getMessage());
+            lossReason = String.valueOf(e.getMessage());
         }
     }
 
-    private void reportLoss() {
-        if (!isLost) {
-            isLost = true;
+    private void reportLockLost() {
+        if (!isLockLost) {
+            isLockLost = true;
             System.err.println(
-                    "lost: the lock was lost, and the command was terminated: " + trouble);
+                    "lost: the lock was lost, and the command was terminated: " + lossReason);
         }
     }
 
     private void release() {
-        LockAction duty = lock.duty();
-        if (duty == LockAction.TERMINATE || duty == LockAction.KILL) {
+        LockAction action = lock.dueAction();
+        if (action == LockAction.TERMINATE || action == LockAction.KILL) {
             return; // it is lost, or the node is silent and would keep this process waiting
         }
         try {

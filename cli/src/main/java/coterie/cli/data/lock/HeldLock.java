@@ -23,7 +23,7 @@ final class HeldLock {
     private static final int CONFLICT = 409;
 
     /** The wait of one request. A node that freezes meanwhile is noticed only after it. */
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
+    private static final Duration MAX_WAIT_PER_REQUEST = Duration.ofSeconds(10);
 
     /** What a request may take beyond its wait. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
@@ -35,13 +35,13 @@ final class HeldLock {
 
     private final ApiClient client;
     private final String path;
-    private volatile Grant last;
+    private volatile Grant latestGrant;
     private volatile boolean isLost;
 
-    private HeldLock(ApiClient client, String path, Grant first) {
+    private HeldLock(ApiClient client, String path, Grant grant) {
         this.client = client;
         this.path = path;
-        this.last = first;
+        this.latestGrant = grant;
     }
 
     /**
@@ -49,20 +49,23 @@ final class HeldLock {
      *
      * @throws ProblemException or {@link UnreachableException} if the lock cannot be acquired
      */
-    static HeldLock take(ApiClient client, String name, String owner, String ttl, Duration wait)
+    static HeldLock acquire(ApiClient client, String name, String owner, String ttl, Duration wait)
             throws InterruptedException {
-        String path = "/v1/locks/" + KeyParameters.encoded(name);
-        long end = ElapsedTime.nanos() + wait.toNanos();
+        String path = "/v1/locks/" + KeyParameters.percentEncode(name);
+        long deadlineNanos = ElapsedTime.nanos() + wait.toNanos();
         boolean hasWarned = false;
         HeldLock lock = null;
         while (true) {
-            long sent = ElapsedTime.nanos();
-            Duration left = Duration.ofNanos(Math.clamp(end - sent, 0, LONGEST_WAIT.toNanos()));
+            long sentNanos = ElapsedTime.nanos();
+            Duration requestWait =
+                    Duration.ofNanos(
+                            Math.clamp(
+                                    deadlineNanos - sentNanos, 0, MAX_WAIT_PER_REQUEST.toNanos()));
             try {
                 if (lock == null) {
-                    ApiClient.ApiResponse answer =
+                    ApiClient.ApiResponse response =
                             send(
-                                    client.withTimeout(left.plus(REQUEST_TIMEOUT)),
+                                    client.withTimeout(requestWait.plus(REQUEST_TIMEOUT)),
                                     "POST",
                                     path,
                                     Map.of(
@@ -71,20 +74,22 @@ final class HeldLock {
                                             "ttl",
                                             ttl,
                                             "wait",
-                                            left.toMillis() + "ms"));
-                    if (answer.status() == CONFLICT && end - ElapsedTime.nanos() > 0) {
+                                            requestWait.toMillis() + "ms"));
+                    if (response.status() == CONFLICT && deadlineNanos - ElapsedTime.nanos() > 0) {
                         continue;
                     }
-                    lock = new HeldLock(client, path, grant(answer.successful(), sent));
+                    lock =
+                            new HeldLock(
+                                    client, path, parseGrant(response.requireSuccess(), sentNanos));
                 }
                 // A wait has used up some of the lock's time, or all of it.
-                if (lock.duty() == LockAction.NOTHING || lock.renew()) {
+                if (lock.dueAction() == LockAction.NOTHING || lock.renew()) {
                     return lock;
                 }
                 lock = null;
             } catch (ProblemException | UnreachableException e) {
-                if (left.isZero()
-                        || (e instanceof ProblemException problem && problem.isRejection())) {
+                if (requestWait.isZero()
+                        || (e instanceof ProblemException problem && problem.isNonRetryable())) {
                     throw e;
                 }
                 if (!hasWarned) {
@@ -107,32 +112,32 @@ final class HeldLock {
         return client.request(method, path, Map.of("Content-Type", "application/json"), body);
     }
 
-    private static Grant grant(ApiClient.ApiResponse answer, long sentNanos) {
-        JsonNode document = ResponseJson.parse(answer.body());
+    private static Grant parseGrant(ApiClient.ApiResponse response, long sentNanos) {
+        JsonNode document = ResponseJson.parse(response.body());
         if (!document.has("token") || !document.has("ttl")) {
             throw ProblemException.badResponse("the response has no fencing token", null);
         }
         return new Grant(
                 document.path("token").asLong(),
-                Quantities.time(document.path("ttl").asText()).toNanos(),
+                Quantities.parseDuration(document.path("ttl").asText()).toNanos(),
                 sentNanos);
     }
 
-    long token() {
-        return last.token();
+    long fencingToken() {
+        return latestGrant.token();
     }
 
     long ttlNanos() {
-        return last.ttlNanos();
+        return latestGrant.ttlNanos();
     }
 
     /** The time since the last successful request was sent. */
-    long ageNanos() {
-        return ElapsedTime.nanos() - last.sentNanos();
+    long nanosSinceRenewal() {
+        return ElapsedTime.nanos() - latestGrant.sentNanos();
     }
 
-    LockAction duty() {
-        Grant grant = last;
+    LockAction dueAction() {
+        Grant grant = latestGrant;
         return LockAction.of(ElapsedTime.nanos() - grant.sentNanos(), grant.ttlNanos(), isLost);
     }
 
@@ -142,28 +147,28 @@ final class HeldLock {
      * @throws ProblemException or {@link UnreachableException} where nobody can tell
      */
     boolean renew() {
-        long sent = ElapsedTime.nanos();
-        ApiClient.ApiResponse answer = send(client, "PUT", path, Map.of("token", token()));
-        if (answer.status() == CONFLICT) {
+        long sentNanos = ElapsedTime.nanos();
+        ApiClient.ApiResponse response = send(client, "PUT", path, Map.of("token", fencingToken()));
+        if (response.status() == CONFLICT) {
             isLost = true;
             return false;
         }
-        extend(grant(answer.successful(), sent));
+        extend(parseGrant(response.requireSuccess(), sentNanos));
         return true;
     }
 
     private synchronized void extend(Grant grant) {
-        if (grant.sentNanos() - last.sentNanos() > 0) {
-            last = grant;
+        if (grant.sentNanos() - latestGrant.sentNanos() > 0) {
+            latestGrant = grant;
         }
     }
 
     /** Gives the lock back, unless it is lost. */
     void release() {
-        ApiClient.ApiResponse answer =
-                client.request("DELETE", path + "?token=" + token(), Map.of(), null);
-        if (answer.status() != CONFLICT) {
-            answer.successful();
+        ApiClient.ApiResponse response =
+                client.request("DELETE", path + "?token=" + fencingToken(), Map.of(), null);
+        if (response.status() != CONFLICT) {
+            response.requireSuccess();
         }
     }
 }

@@ -40,7 +40,7 @@ final class LinuxProcess {
     }
 
     /** Keeps signals that bypass the shutdown hooks from ending this process. */
-    static void surviveSignals() {
+    static void ignoreFatalSignals() {
         // Children would inherit SIG_IGN, but not a handler. Any harmless function is one.
         long handler = address("getpid").address();
         IntStream.concat(
@@ -58,7 +58,7 @@ final class LinuxProcess {
         return call("waitpid", child.pid(), 0, WNOHANG) != 0;
     }
 
-    static boolean isInOwnGroup(ProcessHandle other) {
+    static boolean isInSameProcessGroup(ProcessHandle other) {
         return call("getpgid", other.pid()) == call("getpgid", 0);
     }
 

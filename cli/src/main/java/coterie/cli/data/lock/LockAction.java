@@ -15,16 +15,16 @@ enum LockAction {
     /**
      * What is due.
      *
-     * @param ageNanos how long ago the last request was sent that gave or renewed the lock
+     * @param nanosSinceRenewal how long ago the last request was sent that gave or renewed the lock
      * @param isLost whether the cluster has said that the lock is no longer held
      */
-    static LockAction of(long ageNanos, long ttlNanos, boolean isLost) {
-        if (ageNanos >= ttlNanos / 10 * 9) {
+    static LockAction of(long nanosSinceRenewal, long ttlNanos, boolean isLost) {
+        if (nanosSinceRenewal >= ttlNanos / 10 * 9) {
             return KILL;
         }
-        if (isLost || ageNanos >= ttlNanos / 3 * 2) {
+        if (isLost || nanosSinceRenewal >= ttlNanos / 3 * 2) {
             return TERMINATE;
         }
-        return ageNanos >= ttlNanos / 3 ? RENEW : NOTHING;
+        return nanosSinceRenewal >= ttlNanos / 3 ? RENEW : NOTHING;
     }
 }

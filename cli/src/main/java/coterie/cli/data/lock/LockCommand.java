@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class LockCommand implements Subcommand {
 
-    private static volatile boolean ownsProcess;
+    private static volatile boolean isProcessControlEnabled;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -71,32 +71,33 @@ public final class LockCommand implements Subcommand {
             arity = "1..*",
             paramLabel = "COMMAND",
             description = "the command to run and its arguments; write -- before it")
-    private List<String> guarded = List.of();
+    private List<String> commandArguments = List.of();
 
     /**
      * Lets the command handle this process's signals and adopt orphans, which it must not do inside
      * another program.
      */
-    public static void ownProcess() {
-        ownsProcess = true;
+    public static void enableProcessControl() {
+        isProcessControlEnabled = true;
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        time("--ttl", ttl);
-        Duration wait = time("--wait", timeout);
+        parseDuration("--ttl", ttl);
+        Duration wait = parseDuration("--wait", timeout);
         ApiClient api = client.client();
         // Both are prepared first, so that they use up none of the lock's time.
         try (Watchdog watchdog = Watchdog.start();
-                ProcessTree processes = new ProcessTree(ownsProcess)) {
-            HeldLock lock = HeldLock.take(api, name, owner == null ? process() : owner, ttl, wait);
-            return run(new GuardedCommand(processes, watchdog, lock), lock.token());
+                ProcessTree processes = new ProcessTree(isProcessControlEnabled)) {
+            HeldLock lock =
+                    HeldLock.acquire(api, name, owner == null ? defaultOwner() : owner, ttl, wait);
+            return run(new GuardedCommand(processes, watchdog, lock), lock.fencingToken());
         }
     }
 
-    private int run(GuardedCommand guard, long token) throws InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(guarded).inheritIO();
-        builder.environment().put("COTERIE_FENCE", name + "=" + token);
+    private int run(GuardedCommand guard, long fencingToken) throws InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(commandArguments).inheritIO();
+        builder.environment().put("COTERIE_FENCE", name + "=" + fencingToken);
         restoreLocale(builder.environment());
         try {
             return guard.run(builder);
@@ -104,31 +105,31 @@ public final class LockCommand implements Subcommand {
             // The JDK puts the system's reason in parentheses, after an error number.
             String reason =
                     String.valueOf(e.getMessage()).replaceFirst("(?s).*\\((.*)\\)\\s*$", "$1");
-            throw wrong("cannot run '" + guarded.getFirst() + "': " + reason, e);
+            throw usageError("cannot run '" + commandArguments.getFirst() + "': " + reason, e);
         }
     }
 
     /** The launcher sets LC_ALL for Java's sake, and the command is to have its caller's. */
     private static void restoreLocale(Map<String, String> environment) {
-        String callers = environment.remove("CALLERS_LC_ALL");
-        if (callers != null) {
-            environment.compute("LC_ALL", (_, _) -> callers.isEmpty() ? null : callers);
+        String callerLocale = environment.remove("CALLERS_LC_ALL");
+        if (callerLocale != null) {
+            environment.compute("LC_ALL", (_, _) -> callerLocale.isEmpty() ? null : callerLocale);
         }
     }
 
-    private Duration time(String option, String text) {
+    private Duration parseDuration(String option, String text) {
         try {
-            return Quantities.time(text);
+            return Quantities.parseDuration(text);
         } catch (IllegalArgumentException e) {
-            throw wrong(option + " '" + text + "' " + e.getMessage(), e);
+            throw usageError(option + " '" + text + "' " + e.getMessage(), e);
         }
     }
 
-    private ParameterException wrong(String message, Exception cause) {
+    private ParameterException usageError(String message, Exception cause) {
         return new ParameterException(command.commandLine(), message, cause);
     }
 
-    private static String process() {
+    private static String defaultOwner() {
         String host;
         try {
             host = "@" + Files.readString(Path.of("/etc/hostname")).strip();

@@ -22,13 +22,13 @@ final class ProcessTree implements AutoCloseable {
     private static final int ENDED_BY_SIGTERM = 128 + 15;
     private static final int MAX_KILL_ROUNDS = 100;
 
-    private final boolean adopts;
+    private final boolean adoptsOrphans;
 
     /** An idle child that shows whether a signal went to the whole process group. */
-    private final @Nullable Process witness;
+    private final @Nullable Process signalProbe;
 
     /** The children that do not belong to the command, such as those from before an exec. */
-    private final List<ProcessHandle> others;
+    private final List<ProcessHandle> unrelatedChildren;
 
     /** All processes are among these or their descendants. */
     private final Set<ProcessHandle> roots = new LinkedHashSet<>();
@@ -36,18 +36,18 @@ final class ProcessTree implements AutoCloseable {
     private long commandPid;
     private long scannedNanos = System.nanoTime();
 
-    ProcessTree(boolean ownsProcess) throws IOException {
-        adopts = ownsProcess && LinuxProcess.adoptOrphans();
-        if (adopts) {
-            LinuxProcess.surviveSignals();
+    ProcessTree(boolean isProcessControlEnabled) throws IOException {
+        adoptsOrphans = isProcessControlEnabled && LinuxProcess.adoptOrphans();
+        if (adoptsOrphans) {
+            LinuxProcess.ignoreFatalSignals();
         }
-        witness =
-                adopts
+        signalProbe =
+                adoptsOrphans
                         ? new ProcessBuilder("/bin/sh", "-c", "read line")
                                 .redirectError(Redirect.DISCARD)
                                 .start()
                         : null;
-        others = ProcessHandle.current().children().toList();
+        unrelatedChildren = ProcessHandle.current().children().toList();
     }
 
     Process start(ProcessBuilder builder) throws IOException {
@@ -59,34 +59,34 @@ final class ProcessTree implements AutoCloseable {
 
     /** Living processes whose descendants are all the rest; empty once all have ended. */
     List<ProcessHandle> roots() {
-        boolean hasEnded = roots.removeIf(root -> !root.isAlive() || isReaped(root));
+        boolean hasEnded = roots.removeIf(root -> !root.isAlive() || tryReap(root));
         if (hasEnded || System.nanoTime() - scannedNanos >= SCAN_INTERVAL_NANOS) {
             scan();
         }
         return List.copyOf(roots);
     }
 
-    private boolean isReaped(ProcessHandle child) {
+    private boolean tryReap(ProcessHandle child) {
         // The JDK reaps the command itself, and needs its exit status.
-        return adopts && child.pid() != commandPid && LinuxProcess.reap(child);
+        return adoptsOrphans && child.pid() != commandPid && LinuxProcess.reap(child);
     }
 
     private void scan() {
         scannedNanos = System.nanoTime();
-        if (!adopts) {
-            roots.addAll(all());
+        if (!adoptsOrphans) {
+            roots.addAll(allProcesses());
             return;
         }
         // A process that ends during a scan may leave children that the scan has missed.
         do {
             ProcessHandle.current()
                     .children()
-                    .filter(child -> !others.contains(child))
+                    .filter(child -> !unrelatedChildren.contains(child))
                     .forEach(roots::add);
-        } while (roots.removeIf(root -> !root.isAlive() || isReaped(root)));
+        } while (roots.removeIf(root -> !root.isAlive() || tryReap(root)));
     }
 
-    private List<ProcessHandle> all() {
+    private List<ProcessHandle> allProcesses() {
         return Stream.concat(
                         roots.stream(),
                         roots.stream()
@@ -99,21 +99,22 @@ final class ProcessTree implements AutoCloseable {
     /** Sends SIGTERM to all processes. */
     void terminate() {
         scan();
-        all().forEach(ProcessHandle::destroy);
+        allProcesses().forEach(ProcessHandle::destroy);
     }
 
     /**
      * Passes on a signal to this process as SIGTERM. Processes that have just received SIGTERM as
      * members of the group get no second one, which would end their clean-up.
      */
-    void passOnSignal() throws InterruptedException {
-        boolean hasGroupGotIt =
-                witness != null
-                        && witness.waitFor(GROUP_SIGNAL_MILLIS, TimeUnit.MILLISECONDS)
-                        && witness.exitValue() == ENDED_BY_SIGTERM;
+    void forwardSignal() throws InterruptedException {
+        boolean wasGroupSignalled =
+                signalProbe != null
+                        && signalProbe.waitFor(GROUP_SIGNAL_MILLIS, TimeUnit.MILLISECONDS)
+                        && signalProbe.exitValue() == ENDED_BY_SIGTERM;
         scan();
-        all().stream()
-                .filter(process -> !hasGroupGotIt || !LinuxProcess.isInOwnGroup(process))
+        allProcesses().stream()
+                .filter(process ->
+                        !wasGroupSignalled || !LinuxProcess.isInSameProcessGroup(process))
                 .forEach(ProcessHandle::destroy);
     }
 
@@ -122,9 +123,9 @@ final class ProcessTree implements AutoCloseable {
         Set<ProcessHandle> killed = new LinkedHashSet<>();
         for (int round = 0; round < MAX_KILL_ROUNDS; round++) {
             scan();
-            List<ProcessHandle> found = all();
-            found.forEach(ProcessHandle::destroyForcibly);
-            if (!killed.addAll(found)) {
+            List<ProcessHandle> processes = allProcesses();
+            processes.forEach(ProcessHandle::destroyForcibly);
+            if (!killed.addAll(processes)) {
                 return;
             }
         }
@@ -132,8 +133,8 @@ final class ProcessTree implements AutoCloseable {
 
     @Override
     public void close() {
-        if (witness != null) {
-            witness.destroy();
+        if (signalProbe != null) {
+            signalProbe.destroy();
         }
     }
 }

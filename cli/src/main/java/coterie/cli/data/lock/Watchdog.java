@@ -75,19 +75,23 @@ final class Watchdog implements AutoCloseable {
      * Covers the time from a command's start to the first {@link #arm}, when its process id is not
      * yet known: the shell finds it by a mark in its environment.
      */
-    void expect(ProcessBuilder command, Duration time) {
-        String mark = UUID.randomUUID().toString();
-        command.environment().put("COTERIE_WATCHDOG", mark);
-        send(time, " COTERIE_WATCHDOG=" + mark);
+    void armBeforeStart(ProcessBuilder command, Duration timeout) {
+        String marker = UUID.randomUUID().toString();
+        command.environment().put("COTERIE_WATCHDOG", marker);
+        send(timeout, " COTERIE_WATCHDOG=" + marker);
     }
 
     /** Has these processes and their descendants killed unless this is called again in time. */
-    void arm(Collection<ProcessHandle> processes, Duration time) {
-        send(time, processes.stream().map(one -> " " + one.pid()).collect(Collectors.joining()));
+    void arm(Collection<ProcessHandle> processes, Duration timeout) {
+        send(
+                timeout,
+                processes.stream()
+                        .map(process -> " " + process.pid())
+                        .collect(Collectors.joining()));
     }
 
-    private void send(Duration time, String pids) {
-        String line = Math.max(1, time.toMillis()) / 1_000.0 + pids + "\n";
+    private void send(Duration timeout, String pids) {
+        String line = Math.max(1, timeout.toMillis()) / 1_000.0 + pids + "\n";
         try {
             shell.getOutputStream().write(line.getBytes(US_ASCII));
             shell.getOutputStream().flush();

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledOnOs(OS.LINUX)
 class LockSignalsTest {
 
-    private static final String UNTIL_TOLD = "until [ -e go ]; do sleep 0.05; done";
+    private static final String WAIT_FOR_GO_FILE = "until [ -e go ]; do sleep 0.05; done";
 
     @TempDir private Path dir;
 
@@ -46,23 +46,23 @@ class LockSignalsTest {
     }
 
     /** Runs a script, in which {@code sh worker} is the worker, in a new process group. */
-    private Process lock(String ttl, String script, String worker) throws IOException {
+    private Process startLockCommand(String ttl, String script, String worker) throws IOException {
         Files.writeString(
                 dir.resolve("worker"), worker.replace("READY", "echo $$ >tmp; mv tmp pid"));
         List<String> command = new ArrayList<>(List.of("setsid"));
-        command.addAll(ArchivedClasses.java());
+        command.addAll(ArchivedClasses.javaCommand());
         command.addAll(List.of("coterie.cli.Main", "lock", "job", "--ttl", ttl, "--url", url()));
         command.addAll(List.of("--", "sh", "-c", script));
-        Process wrapper =
+        Process lockProcess =
                 new ProcessBuilder(command)
                         .directory(dir.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(dir.resolve("out").toFile())
                         .start();
-        started.add(wrapper.toHandle());
+        started.add(lockProcess.toHandle());
         awaitFile("pid");
         started.add(ProcessHandle.of(Long.parseLong(read("pid"))).orElseThrow());
-        return wrapper;
+        return lockProcess;
     }
 
     private String url() {
@@ -89,41 +89,47 @@ class LockSignalsTest {
 
     @Test
     void aWorkerKeepsTheLockAndFinishesItsCleanUpAfterASignalToTheGroup() throws Exception {
-        String cleanUp = "touch cleaning; sh -c \"" + UNTIL_TOLD + "\"; echo $? >status; exit";
-        Process wrapper =
-                lock("30s", "sh worker; true", "trap '" + cleanUp + "' TERM; READY; " + UNTIL_TOLD);
+        String cleanUp =
+                "touch cleaning; sh -c \"" + WAIT_FOR_GO_FILE + "\"; echo $? >status; exit";
+        Process lockProcess =
+                startLockCommand(
+                        "30s",
+                        "sh worker; true",
+                        "trap '" + cleanUp + "' TERM; READY; " + WAIT_FOR_GO_FILE);
 
-        signal("TERM", -wrapper.pid());
+        signal("TERM", -lockProcess.pid());
 
         awaitFile("cleaning");
         assertThat(acquire("1s")).isEqualTo(409);
         Files.createFile(dir.resolve("go"));
-        assertThat(wrapper.waitFor()).isEqualTo(128 + 15);
+        assertThat(lockProcess.waitFor()).isEqualTo(128 + 15);
         assertThat(read("status")).isEqualTo("0");
         assertThat(acquire("0s")).isEqualTo(200);
     }
 
     @Test
-    void theLockIsRenewedForADaemonOfTheCommandDespiteOtherSignals() throws Exception {
-        Process wrapper = lock("4s", "setsid sh worker & exit 7", "READY; " + UNTIL_TOLD);
+    void lockIsRenewedWhileDaemonizedChildRunsDespiteUnrelatedSignals() throws Exception {
+        Process lockProcess =
+                startLockCommand("4s", "setsid sh worker & exit 7", "READY; " + WAIT_FOR_GO_FILE);
 
         for (String name : List.of("USR1", "ALRM", "40")) {
-            signal(name, wrapper.pid());
+            signal(name, lockProcess.pid());
         }
 
         assertThat(acquire("5s")).isEqualTo(409);
         Files.createFile(dir.resolve("go"));
-        assertThat(wrapper.waitFor()).as(read("out")).isEqualTo(7);
+        assertThat(lockProcess.waitFor()).as(read("out")).isEqualTo(7);
         assertThat(acquire("0s")).isEqualTo(200);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"KILL", "STOP"})
-    void theCommandIsKilledIfTheWrapperCannotRenew(String name) throws Exception {
-        Process wrapper = lock("3s", "sh worker; true", "READY; " + UNTIL_TOLD);
+    void commandIsKilledIfLockProcessIsKilledOrSuspended(String name) throws Exception {
+        Process lockProcess =
+                startLockCommand("3s", "sh worker; true", "READY; " + WAIT_FOR_GO_FILE);
         ProcessHandle worker = started.getLast();
 
-        signal(name, wrapper.pid());
+        signal(name, lockProcess.pid());
 
         // A zombie, which the stopped wrapper cannot reap, has no command.
         await("the worker is killed", () -> worker.info().command().isEmpty());

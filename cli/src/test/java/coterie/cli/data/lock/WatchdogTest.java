@@ -16,11 +16,11 @@ class WatchdogTest {
     private static final int ENDED_BY_SIGKILL = 128 + 9;
 
     @Test
-    void aStartingCommandIsKilledWhenTheWrapperEnds() throws Exception {
+    void startingCommandIsKilledWhenLockProcessExits() throws Exception {
         ProcessBuilder builder = new ProcessBuilder("cat");
         Process command;
         try (Watchdog watchdog = Watchdog.start()) {
-            watchdog.expect(builder, Duration.ofHours(1));
+            watchdog.armBeforeStart(builder, Duration.ofHours(1));
             command = builder.start();
         }
 
@@ -28,14 +28,14 @@ class WatchdogTest {
     }
 
     @Test
-    void aStartingCommandIsKilledWhenTheWrapperIsSilentAndOtherCommandsAreNot() throws Exception {
+    void watchdogTimeoutKillsOnlyItsOwnStartingCommand() throws Exception {
         ProcessBuilder builder = new ProcessBuilder("cat");
         ProcessBuilder otherBuilder = new ProcessBuilder("cat");
         try (Watchdog watchdog = Watchdog.start();
                 Watchdog otherWatchdog = Watchdog.start()) {
-            otherWatchdog.expect(otherBuilder, Duration.ofHours(1));
+            otherWatchdog.armBeforeStart(otherBuilder, Duration.ofHours(1));
             Process other = otherBuilder.start();
-            watchdog.expect(builder, Duration.ofSeconds(2));
+            watchdog.armBeforeStart(builder, Duration.ofSeconds(2));
 
             assertThat(builder.start().waitFor()).isEqualTo(ENDED_BY_SIGKILL);
             assertThat(other.isAlive()).isTrue();

@@ -15,8 +15,8 @@ import com.amazonaws.services.dynamodbv2.CreateDynamoDBTableOptions;
 import com.amazonaws.services.dynamodbv2.LockItem;
 import com.amazonaws.services.dynamodbv2.model.LockCurrentlyUnavailableException;
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import java.io.IOException;
@@ -73,7 +73,7 @@ class AwsClientsTest {
     private static final int ADDS = 10;
 
     @TempDir private static Path directory;
-    private static ClusterHere cluster;
+    private static EmbeddedCluster cluster;
     private static AwsBasicCredentials key;
     private static List<DynamoDbClient> nodes;
 
@@ -140,14 +140,15 @@ class AwsClientsTest {
                     Files.writeString(directory.resolve("key"), "k".repeat(32)).toString());
         }
         cluster =
-                new ClusterHere(directory.resolve("tokens-" + hasTokens), NODES, settings)
-                        .withOwnId();
+                new EmbeddedCluster(directory.resolve("tokens-" + hasTokens), NODES, settings)
+                        .awaitClusterId();
         key = hasTokens ? accessKey() : AwsBasicCredentials.create("dummy", "dummy");
         nodes = IntStream.range(0, NODES).mapToObj(AwsClientsTest::client).toList();
     }
 
     private static AwsBasicCredentials accessKey() {
-        String token = cluster.run(0, "token", "create", "app", "--role=admin").printed().strip();
+        String token =
+                cluster.run(0, "token", "create", "app", "--role=admin").assertSuccess().strip();
         await(
                 "all nodes know the token",
                 () ->
@@ -156,8 +157,8 @@ class AwsClientsTest {
                                         cluster.api(node).get("/v1/caller").status() == 401));
         JsonNode pair =
                 cluster.api(0)
-                        .with("Authorization", "Bearer " + token)
-                        .document("/v1/caller/access-key");
+                        .withHeader("Authorization", "Bearer " + token)
+                        .getJson("/v1/caller/access-key");
         return AwsBasicCredentials.create(
                 pair.path("accessKeyId").asText(), pair.path("secretAccessKey").asText());
     }
@@ -209,10 +210,12 @@ class AwsClientsTest {
                                 assertThat(e.cancellationReasons())
                                         .extracting(CancellationReason::code)
                                         .containsExactly("None", "ConditionalCheckFailed"));
-        QueryConditional ofAnn = QueryConditional.keyEqualTo(k -> k.partitionValue("ann"));
+        QueryConditional annsOrders = QueryConditional.keyEqualTo(k -> k.partitionValue("ann"));
         assertThat(
                         orders.query(r ->
-                                        r.queryConditional(ofAnn).scanIndexForward(false).limit(2))
+                                        r.queryConditional(annsOrders)
+                                                .scanIndexForward(false)
+                                                .limit(2))
                                 .items())
                 .extracting(order -> order.number)
                 .containsExactly(12, 11, 10, 9, 8);
@@ -274,12 +277,12 @@ class AwsClientsTest {
                 AcquireLockOptions.builder("leader").withShouldSkipBlockingWait(true).build();
         try (AmazonDynamoDBLockClient first = locks(1);
                 AmazonDynamoDBLockClient second = locks(2)) {
-            LockItem held = first.acquireLock(leader);
-            first.sendHeartbeat(held);
+            LockItem lock = first.acquireLock(leader);
+            first.sendHeartbeat(lock);
 
             assertThatThrownBy(() -> second.acquireLock(leader))
                     .isInstanceOf(LockCurrentlyUnavailableException.class);
-            assertThat(first.releaseLock(held)).isTrue();
+            assertThat(first.releaseLock(lock)).isTrue();
             assertThat(second.acquireLock(leader).getOwnerName()).isEqualTo("owner2");
         }
     }
@@ -334,8 +337,8 @@ class AwsClientsTest {
                                 "true"));
         Process process = builder.start();
         try {
-            return new Ended(process.waitFor(), Files.readString(out), Files.readString(err))
-                    .printed()
+            return new CliResult(process.waitFor(), Files.readString(out), Files.readString(err))
+                    .assertSuccess()
                     .strip();
         } finally {
             process.destroyForcibly();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.cli.testkit.Browser;
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -73,11 +73,11 @@ class GeneratedClientsTest {
 
     @TempDir private static Path dir;
 
-    private static ClusterHere cluster;
+    private static EmbeddedCluster cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new ClusterHere(dir.resolve("data"), 1, new SettingSources());
+        cluster = new EmbeddedCluster(dir.resolve("data"), 1, new SettingSources());
         Files.write(dir.resolve("openapi.json"), cluster.api(0).get("/openapi.json").body());
     }
 
@@ -88,7 +88,7 @@ class GeneratedClientsTest {
 
     @Test
     void aPythonClientRoundTripsTextAndBytesAndMergesSiblings() throws Exception {
-        String python = Browser.onPath("python3").getPath();
+        String python = Browser.findOnPath("python3").getPath();
         assumeTrue(
                 run(
                                         python,
@@ -100,9 +100,9 @@ class GeneratedClientsTest {
         generate("python");
         Files.writeString(dir.resolve("python/check.py"), PYTHON);
 
-        assertThat(run(python, "python/check.py", cluster.url(0)).printed())
+        assertThat(run(python, "python/check.py", cluster.url(0)).assertSuccess())
                 .isEqualToIgnoringCase(EXPECTED);
-        assertThat(cluster.run(0, "get", "--strong", "py", "text").printed().strip())
+        assertThat(cluster.run(0, "get", "--strong", "py", "text").assertSuccess().strip())
                 .isEqualTo("héllo");
     }
 
@@ -111,11 +111,11 @@ class GeneratedClientsTest {
         assumeTrue(Files.exists(TSC), "run npm ci in .ci/console");
         generate("typescript-fetch");
         run(TSC.toString(), "--module", "commonjs", "--outDir", "js", "typescript-fetch/index.ts")
-                .printed();
+                .assertSuccess();
         Files.writeString(dir.resolve("check.js"), JAVASCRIPT);
 
-        assertThat(run("node", "check.js", cluster.url(0)).printed()).isEqualTo(EXPECTED);
-        assertThat(cluster.run(0, "get", "--strong", "ts", "text").printed().strip())
+        assertThat(run("node", "check.js", cluster.url(0)).assertSuccess()).isEqualTo(EXPECTED);
+        assertThat(cluster.run(0, "get", "--strong", "ts", "text").assertSuccess().strip())
                 .isEqualTo("héllo");
     }
 
@@ -136,10 +136,10 @@ class GeneratedClientsTest {
                         language,
                         "--global-property",
                         "apiTests=false,modelTests=false,apiDocs=false,modelDocs=false")
-                .printed();
+                .assertSuccess();
     }
 
-    private static Ended run(String... command) throws IOException, InterruptedException {
+    private static CliResult run(String... command) throws IOException, InterruptedException {
         Path out = dir.resolve("out");
         Path err = dir.resolve("err");
         Process process =
@@ -149,7 +149,7 @@ class GeneratedClientsTest {
                         .redirectError(err.toFile())
                         .start();
         try {
-            return new Ended(process.waitFor(), Files.readString(out), Files.readString(err));
+            return new CliResult(process.waitFor(), Files.readString(out), Files.readString(err));
         } finally {
             process.destroyForcibly();
         }

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.client.Batch;
 import coterie.client.BlockingCoterie;
 import coterie.client.BlockingStrongBucket;
@@ -53,22 +53,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JavaClientTest {
 
     @TempDir private static Path directory;
-    @AutoClose private static ClusterHere cluster;
+    @AutoClose private static EmbeddedCluster cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new ClusterHere(directory, 3, new SettingSources());
+        cluster = new EmbeddedCluster(directory, 3, new SettingSources());
     }
 
     @Test
-    void siblingsAreMergedAndTheNextWriteReplacesThem() {
+    void siblingsAreMergedAndNextWriteReplacesThem() {
         Bucket<BigDecimal> sums =
                 cluster.client().bucket("sums", Codec.json(BigDecimal.class), BigDecimal::add);
         String key = "../ü 100%+/";
-        Versioned<BigDecimal> nothing = sums.get(key).join();
+        Versioned<BigDecimal> absent = sums.get(key).join();
         sums.add(key, new BigDecimal("0.10000000000000000001")).join();
         sums.add(key, BigDecimal.ONE).join();
-        sums.delete(nothing).join();
+        sums.delete(absent).join();
 
         Versioned<BigDecimal> written = sums.update(key, sum -> sum.orElseThrow().negate()).join();
 
@@ -81,17 +81,17 @@ class JavaClientTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"application/json", "text/plain; charset=ISO-8859-1", "a/b"})
-    void siblingsKeepTheirBytesInEachForm(String type) {
+    void siblingsKeepTheirBytesForEachContentType(String type) {
         Codec<String> codec = new Codec<>(type, Codec.TEXT.encoder(), Codec.TEXT.decoder());
-        Bucket<String> joined = cluster.client().bucket("forms", codec, String::concat);
+        Bucket<String> bucket = cluster.client().bucket("forms", codec, String::concat);
         String value = " [{\"ü\": 1.0}]\n";
-        joined.add(type, value).join();
-        joined.add(type, value).join();
-        assertThat(joined.get(type).join().value()).contains(value + value);
+        bucket.add(type, value).join();
+        bucket.add(type, value).join();
+        assertThat(bucket.get(type).join().value()).contains(value + value);
     }
 
     @Test
-    void concurrentUpdatesOfAStrongKeyAllCount() {
+    void noConcurrentUpdateOfStrongKeyIsLost() {
         StrongBucket<Integer> counters =
                 cluster.client().strongBucket("counters", Codec.json(Integer.class));
         Stream.generate(() -> counters.update("k", count -> count.orElse(0) + 1))
@@ -105,19 +105,21 @@ class JavaClientTest {
     }
 
     @Test
-    void aTransactionCommitsOnceAndALateHolderOfALockIsFenced() {
+    void transactionCommitsOnceAndStaleLockHolderIsFenced() {
         Coterie client = cluster.client();
         StrongBucket<String> bank = client.strongBucket("bank", Codec.TEXT);
         bank.put("100%", "coin").join();
-        List<Versioned<String>> seen = bank.snapshot("100%", "bob").join();
-        Transaction move =
-                client.transaction().delete(bank, seen.get(0)).put(bank, seen.get(1), "coin");
+        List<Versioned<String>> snapshot = bank.snapshot("100%", "bob").join();
+        Transaction transfer =
+                client.transaction()
+                        .delete(bank, snapshot.get(0))
+                        .put(bank, snapshot.get(1), "coin");
 
-        assertThat(move.commit().join()).isEqualTo(move.commit().join());
+        assertThat(transfer.commit().join()).isEqualTo(transfer.commit().join());
         assertThat(bank.snapshot("100%", "bob").join())
                 .extracting(Versioned::value)
                 .containsExactly(Optional.empty(), Optional.of("coin"));
-        assertThatThrownBy(client.transaction().check(bank, seen.get(1)).commit()::join)
+        assertThatThrownBy(client.transaction().check(bank, snapshot.get(1)).commit()::join)
                 .hasMessageContaining("precondition-failed");
 
         Lock first = client.lock("audit", "ann", Duration.ofMinutes(1)).join();
@@ -157,9 +159,9 @@ class JavaClientTest {
     }
 
     @Test
-    void aKeyThatIsReadInTheWrongKeySpacePointsToTheOther() {
-        cluster.run(0, "put", "only-strong", "k", "v", "--strong").printed();
-        cluster.run(0, "put", "only-ordinary", "k", "v").printed();
+    void readInWrongKeySpaceSuggestsTheOtherKeySpace() {
+        cluster.run(0, "put", "only-strong", "k", "v", "--strong").assertSuccess();
+        cluster.run(0, "put", "only-ordinary", "k", "v").assertSuccess();
 
         assertThat(cluster.run(0, "get", "only-strong", "k").err())
                 .contains("under /v1/strong or with --strong");
@@ -191,41 +193,42 @@ class JavaClientTest {
     }
 
     @Test
-    void verifyFindsASoundClusterGoodAndLeavesNoKey() {
+    void verifyPassesOnHealthyClusterAndDeletesItsKeys() {
         assertThat(
                         cluster.run(0, "verify", "--duration", "3s")
-                                .printed()
+                                .assertSuccess()
                                 .lines()
                                 .filter(line -> line.startsWith("ok ")))
                 .hasSize(4);
-        assertThat(cluster.run(0, "keys", "coterie-verify", "--strong").printed()).isEmpty();
-        assertThat(cluster.run(0, "export", "coterie-verify").printed()).isEmpty();
+        assertThat(cluster.run(0, "keys", "coterie-verify", "--strong").assertSuccess()).isEmpty();
+        assertThat(cluster.run(0, "export", "coterie-verify").assertSuccess()).isEmpty();
     }
 
     @Test
-    void verifyFindsWhatWasTakenAwayBehindItsBack() {
+    void verifyDetectsKeysDeletedByAnotherClient() {
         Canary canary = new Canary(cluster.client(), "robbed", true);
-        canary.load(500, () -> canary.findings().checks() < 200);
-        List<String> keys = cluster.run(0, "keys", "robbed").printed().lines().toList();
-        keys.forEach(key -> cluster.run(0, "delete", "robbed", key, "--session").printed());
+        canary.runLoad(500, () -> canary.results().checkCount() < 200);
+        List<String> keys = cluster.run(0, "keys", "robbed").assertSuccess().lines().toList();
+        keys.forEach(key -> cluster.run(0, "delete", "robbed", key, "--session").assertSuccess());
         cluster.run(0, "keys", "robbed", "--strong")
-                .printed()
+                .assertSuccess()
                 .lines()
-                .forEach(key -> cluster.run(0, "delete", "robbed", key, "--strong").printed());
-        cluster.run(0, "put", "robbed", keys.getFirst(), "[]", "--n", "1").printed();
+                .forEach(
+                        key -> cluster.run(0, "delete", "robbed", key, "--strong").assertSuccess());
+        cluster.run(0, "put", "robbed", keys.getFirst(), "[]", "--n", "1").assertSuccess();
 
-        VerificationResults findings = canary.conclude(Duration.ZERO);
+        VerificationResults results = canary.runFinalChecks(Duration.ZERO);
 
-        assertThat(findings.areGood()).isFalse();
-        assertThat(findings.lines()).filteredOn(line -> line.startsWith("BROKEN")).hasSize(4);
+        assertThat(results.hasPassed()).isFalse();
+        assertThat(results.reportLines()).filteredOn(line -> line.startsWith("BROKEN")).hasSize(4);
     }
 
     @Test
-    void verifyVouchesForNothingWhereNoWriteSucceeds() {
+    void verifyReportsUnknownWhenNoWriteSucceeds() {
         Canary canary =
                 new Canary(cluster.client().with("Content-Encoding", "gzip"), "refused", true);
-        canary.load(500, () -> canary.findings().checks() < 50);
-        assertThat(canary.conclude(Duration.ZERO).lines())
+        canary.runLoad(500, () -> canary.results().checkCount() < 50);
+        assertThat(canary.runFinalChecks(Duration.ZERO).reportLines())
                 .filteredOn(line -> line.startsWith("UNKNOWN"))
                 .hasSize(3);
     }
@@ -233,33 +236,33 @@ class JavaClientTest {
     @Test
     void aBatchIsSplitAndItsKeysCanBeListedAndDeleted() {
         Coterie client = cluster.client().with(Options.DEFAULT.session().w(Replicas.ALL));
-        Bucket<String> many = client.bucket("many", Codec.TEXT, String::concat);
+        Bucket<String> bucket = client.bucket("many", Codec.TEXT, String::concat);
         Batch load = client.batch();
         IntStream.range(0, 1_100)
-                .forEach(i -> load.add(many, (i % 2 == 0 ? "100% " : "odd") + i, "v" + i));
+                .forEach(i -> load.add(bucket, (i % 2 == 0 ? "100% " : "odd") + i, "v" + i));
         load.sendOrFail().join();
 
         List<Batch.Result> read =
                 client.batch()
-                        .add(many, "odd1", "v1")
-                        .get(many, "odd1")
-                        .get(many, "none")
-                        .get(many, "")
+                        .add(bucket, "odd1", "v1")
+                        .get(bucket, "odd1")
+                        .get(bucket, "none")
+                        .get(bucket, "")
                         .send()
                         .join();
-        assertThat(read.get(1).get(many).value()).contains("v1v1");
+        assertThat(read.get(1).get(bucket).value()).contains("v1v1");
         assertThat(read.get(3).failure()).get().extracting(CoterieException::status).isEqualTo(400);
         client.batch()
-                .put(many, read.get(1).get(many), "one")
-                .delete(many, read.get(2).get(many))
+                .put(bucket, read.get(1).get(bucket), "one")
+                .delete(bucket, read.get(2).get(bucket))
                 .sendOrFail()
                 .join();
-        assertThat(many.blocking().get("odd1").value()).contains("one");
+        assertThat(bucket.blocking().get("odd1").value()).contains("one");
 
-        assertThat(many.blocking().keys("")).hasSize(1_100).isSorted();
-        assertThat(many.blocking().deleteByPrefix("100%")).isEqualTo(550);
-        assertThat(many.blocking().keys("")).hasSize(550).allMatch(key -> key.startsWith("odd"));
-        assertThatThrownBy(() -> many.deleteByPrefix(""))
+        assertThat(bucket.blocking().keys("")).hasSize(1_100).isSorted();
+        assertThat(bucket.blocking().deleteByPrefix("100%")).isEqualTo(550);
+        assertThat(bucket.blocking().keys("")).hasSize(550).allMatch(key -> key.startsWith("odd"));
+        assertThatThrownBy(() -> bucket.deleteByPrefix(""))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -286,7 +289,7 @@ class JavaClientTest {
         assertThatThrownBy(() -> client.blocking().transact(List.of(ada), transfer))
                 .hasMessageContaining("transfers/bob is not among");
         assertThat(bank.snapshot("ada", "bob"))
-                .extracting(one -> one.value().orElseThrow())
+                .extracting(account -> account.value().orElseThrow())
                 .containsExactly(-40, 40);
         assertThat(bank.deleteAll()).isEqualTo(2);
     }
@@ -322,15 +325,15 @@ class JavaClientTest {
         assertThat(second.isHeld()).isFalse();
     }
 
-    private Ended batch(String text) throws IOException {
+    private CliResult batch(String text) throws IOException {
         return cluster.run(0, "batch", Files.writeString(directory.resolve("batch.json"), text));
     }
 
     @Test
-    void batchTakesLinesArraysAndTheApiDocumentAndNamesTheWrongLine() throws IOException {
+    void batchAcceptsAllInputFormatsAndReportsInvalidLine() throws IOException {
         String get = "{\"op\":\"get\",\r\n\"bucket\":\"b\",\"key\":\"absent\"}";
         for (String form : List.of("{\"requests\":[\n%s,\n%s]}", "[\n%s,\n%s]", "\n%s\n\uFEFF%s")) {
-            assertThat(batch(form.formatted(get, get)).printed().lines()).hasSize(2);
+            assertThat(batch(form.formatted(get, get)).assertSuccess().lines()).hasSize(2);
             assertThat(batch(form.formatted(get, "{\"op\":\"x\"}")).err()).contains("line 4");
             assertThat(batch(form.formatted(get, "{\"json\":NaN}")).err())
                     .contains("line 4", "NaN")
@@ -343,7 +346,7 @@ class JavaClientTest {
     }
 
     @Test
-    void dropAsksFirstAndThenDeletesBothKindsOfKeysAndTheProperties() throws Exception {
+    void dropRequiresConfirmationAndDeletesAllKeysAndProperties() throws Exception {
         Path requests =
                 Files.writeString(
                         directory.resolve("requests.jsonl"),
@@ -352,31 +355,32 @@ class JavaClientTest {
                         {"op":"put","bucket":"dropped","key":"b1","text":"v"}
                         {"op":"get","bucket":"dropped","key":"none"}
                         """);
-        assertThat(cluster.run(0, "batch", requests).printed().lines()).hasSize(3);
-        cluster.run(0, "put", "dropped", "s", "v", "--strong").printed();
+        assertThat(cluster.run(0, "batch", requests).assertSuccess().lines()).hasSize(3);
+        cluster.run(0, "put", "dropped", "s", "v", "--strong").assertSuccess();
         cluster.api(0)
                 .request("PUT", "/v1/buckets/dropped", Map.of(), "{\"w\":3}".getBytes(UTF_8))
-                .successful();
+                .requireSuccess();
         InputStream in = System.in;
         try {
             System.setIn(new ByteArrayInputStream("n\n".getBytes(UTF_8)));
             assertThat(cluster.run(0, "drop", "dropped").err()).contains("cancelled");
             System.setIn(new ByteArrayInputStream("y\n".getBytes(UTF_8)));
-            assertThat(cluster.run(0, "drop", "dropped", "--prefix", "a").printed())
+            assertThat(cluster.run(0, "drop", "dropped", "--prefix", "a").assertSuccess())
                     .contains("1 ordinary, 0 strong");
         } finally {
             System.setIn(in);
         }
         assertThat(cluster.run(0, "drop", "dropped", "--prefix", "", "--yes").status())
                 .isEqualTo(2);
-        assertThat(cluster.api(0).properties("dropped").path("w").asText()).isEqualTo("3");
+        assertThat(cluster.api(0).bucketProperties("dropped").path("w").asText()).isEqualTo("3");
 
-        assertThat(cluster.run(0, "drop", "dropped", "--yes").printed())
+        assertThat(cluster.run(0, "drop", "dropped", "--yes").assertSuccess())
                 .contains("1 ordinary, 1 strong");
 
-        assertThat(cluster.api(0).properties("dropped").path("w").asText()).isEqualTo("quorum");
-        assertThat(cluster.run(0, "export", "dropped").printed()).isEmpty();
-        Ended failed = cluster.run(0, "batch", requests, "--w", "9");
+        assertThat(cluster.api(0).bucketProperties("dropped").path("w").asText())
+                .isEqualTo("quorum");
+        assertThat(cluster.run(0, "export", "dropped").assertSuccess()).isEmpty();
+        CliResult failed = cluster.run(0, "batch", requests, "--w", "9");
         assertThat(failed.status()).isEqualTo(1);
         assertThat(failed.err()).contains("2 of 3 requests");
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.ArchivedClasses;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.SettingSources;
 import java.io.IOException;
@@ -50,9 +50,9 @@ class BlockingCallsTest {
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();
             recording.start();
-            try (ClusterHere cluster =
-                    new ClusterHere(directory, 1, new SettingSources()).withOwnId()) {
-                cluster.run(0, "put", "b", "k", "v").printed();
+            try (EmbeddedCluster cluster =
+                    new EmbeddedCluster(directory, 1, new SettingSources()).awaitClusterId()) {
+                cluster.run(0, "put", "b", "k", "v").assertSuccess();
                 assertThat(Files.readString(directory.resolve("n1/coterie.folder")))
                         .containsPattern("format [345]");
             }
@@ -94,7 +94,7 @@ class BlockingCallsTest {
     }
 
     private Process nodeWithFullPipe() throws IOException {
-        List<String> command = new ArrayList<>(ArchivedClasses.java());
+        List<String> command = new ArrayList<>(ArchivedClasses.javaCommand());
         command.addAll(
                 List.of(
                         "coterie.cli.Main",

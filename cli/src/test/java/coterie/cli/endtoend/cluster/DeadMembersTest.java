@@ -3,7 +3,7 @@ package coterie.cli.endtoend.cluster;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,19 +20,15 @@ class DeadMembersTest {
 
     @Test
     void twoDeadMembersAreRemovedTogether() throws Exception {
-        try (ClusterHere cluster =
-                new ClusterHere(directory, 5, new SettingSources()).withOwnId()) {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 5, new SettingSources()).awaitClusterId()) {
             for (int i = 0; i < 10; i++) {
-                cluster.run(0, "put", "b", "k" + i, "v", "--w", "all").printed();
+                cluster.run(0, "put", "b", "k" + i, "v", "--w", "all").assertSuccess();
             }
             await(
                     "all five vote",
                     () ->
-                            cluster
-                                    .api(0)
-                                    .document("/v1/cluster")
-                                    .findValuesAsText("voter")
-                                    .stream()
+                            cluster.api(0).getJson("/v1/cluster").findValuesAsText("voter").stream()
                                     .allMatch("true"::equals));
             cluster.kill(3);
             cluster.kill(4);
@@ -47,9 +43,9 @@ class DeadMembersTest {
                                     .err()
                                     .contains("remove n4, remove n5: done"));
 
-            assertThat(cluster.api(0).document("/v1/cluster").path("members")).hasSize(3);
+            assertThat(cluster.api(0).getJson("/v1/cluster").path("members")).hasSize(3);
             for (int i = 0; i < 10; i++) {
-                assertThat(cluster.run(0, "get", "b", "k" + i, "--r", "all").printed())
+                assertThat(cluster.run(0, "get", "b", "k" + i, "--r", "all").assertSuccess())
                         .isEqualTo("v");
             }
         }
@@ -57,14 +53,14 @@ class DeadMembersTest {
 
     @Test
     void aCopiedDirectoryWaitsForADeadMemberUntilTheOperatorTrustsIt() throws Exception {
-        try (ClusterHere cluster =
-                new ClusterHere(directory, 3, new SettingSources()).withOwnId()) {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 3, new SettingSources()).awaitClusterId()) {
             await(
                     "the key is written",
                     () -> cluster.run(0, "put", "b", "k", "v", "--strong").status() == 0);
             await(
                     "the cluster is safe",
-                    () -> cluster.run(0, "status").printed().startsWith("health: safe"));
+                    () -> cluster.run(0, "status").assertSuccess().startsWith("health: safe"));
             cluster.kill(2);
             cluster.kill(0);
             Path lock = directory.resolve("n1/lock");
@@ -78,13 +74,14 @@ class DeadMembersTest {
                     "status names the awaited member",
                     () ->
                             cluster.run(1, "status")
-                                    .printed()
+                                    .assertSuccess()
                                     .contains(
                                             "n1 runs on a copied data directory, and waits for n3 "));
             assertThat(cluster.run(0, "get", "b", "k", "--strong", "--timeout-ms", "300").status())
                     .isOne();
 
-            assertThat(cluster.run(0, "trust", "n1").printed()).contains("n1 no longer waits");
+            assertThat(cluster.run(0, "trust", "n1").assertSuccess())
+                    .contains("n1 no longer waits");
             await(
                     "the key is served",
                     () -> cluster.run(0, "get", "b", "k", "--strong").out().equals("v"));

@@ -31,8 +31,8 @@ class IdentityProcessesTest {
     @TempDir private Path directory;
 
     private final List<NodeUnderTest> started = new ArrayList<>();
-    private final List<Integer> http = NodeUnderTest.freePorts(6);
-    private final List<Integer> peers = NodeUnderTest.freePorts(6);
+    private final List<Integer> httpPorts = NodeUnderTest.freePorts(6);
+    private final List<Integer> peerPorts = NodeUnderTest.freePorts(6);
 
     @AfterEach
     void close() {
@@ -40,29 +40,30 @@ class IdentityProcessesTest {
     }
 
     /** Runs a node from a directory of that name, at the ports of that place. */
-    private NodeUnderTest launch(String data, String id, int place, String... how) {
+    private NodeUnderTest launch(String data, String id, int portIndex, String... options) {
         List<String> arguments = new ArrayList<>(List.of("serve", "--id", id));
         arguments.addAll(List.of("--data", directory.resolve(data).toString()));
-        arguments.addAll(List.of("--http", "127.0.0.1:" + http.get(place)));
-        arguments.addAll(List.of("--peer", "127.0.0.1:" + peers.get(place)));
-        arguments.addAll(List.of(how));
+        arguments.addAll(List.of("--http", "127.0.0.1:" + httpPorts.get(portIndex)));
+        arguments.addAll(List.of("--peer", "127.0.0.1:" + peerPorts.get(portIndex)));
+        arguments.addAll(List.of(options));
         NodeUnderTest node = NodeUnderTest.start(directory, arguments.toArray(new String[0]));
         started.add(node);
         return node;
     }
 
     /** Founders n1, n2, … at these places. */
-    private String list(int... places) {
+    private String clusterOption(int... portIndexes) {
         return String.join(
                 ",",
-                IntStream.range(0, places.length)
-                        .mapToObj(i -> "n" + (i + 1) + "=127.0.0.1:" + peers.get(places[i]))
+                IntStream.range(0, portIndexes.length)
+                        .mapToObj(
+                                i -> "n" + (i + 1) + "=127.0.0.1:" + peerPorts.get(portIndexes[i]))
                         .toList());
     }
 
     private static void awaitReady(NodeUnderTest... nodes) {
         for (NodeUnderTest node : nodes) {
-            assertThat(node.line()).startsWith("ready ");
+            assertThat(node.nextLine()).startsWith("ready ");
         }
     }
 
@@ -73,26 +74,30 @@ class IdentityProcessesTest {
         }
     }
 
-    private ApiClient client(int place) {
-        return new ApiClient("http://127.0.0.1:" + http.get(place));
+    private ApiClient client(int portIndex) {
+        return new ApiClient("http://127.0.0.1:" + httpPorts.get(portIndex));
     }
 
     private ApiClient.ApiResponse put(
-            int place, String key, String value, Map<String, String> headers) {
-        Map<String, String> all = new TreeMap<>(headers);
-        all.put("Content-Type", "text/plain");
+            int portIndex, String key, String value, Map<String, String> headers) {
+        Map<String, String> allHeaders = new TreeMap<>(headers);
+        allHeaders.put("Content-Type", "text/plain");
 
-        return client(place)
-                .request("PUT", "/v1/kv/b/" + key, all, value.getBytes(StandardCharsets.UTF_8));
+        return client(portIndex)
+                .request(
+                        "PUT",
+                        "/v1/kv/b/" + key,
+                        allHeaders,
+                        value.getBytes(StandardCharsets.UTF_8));
     }
 
-    private String get(int place, String path) {
-        byte[] body = client(place).request("GET", path, Map.of(), null).body();
+    private String get(int portIndex, String path) {
+        byte[] body = client(portIndex).request("GET", path, Map.of(), null).body();
         return new String(body, StandardCharsets.UTF_8);
     }
 
-    private JsonNode document(int place, String path) {
-        return ResponseJson.parse(client(place).get(path).successful().body());
+    private JsonNode document(int portIndex, String path) {
+        return ResponseJson.parse(client(portIndex).get(path).requireSuccess().body());
     }
 
     private void copy(String from, String to) {
@@ -107,68 +112,70 @@ class IdentityProcessesTest {
     }
 
     @Test
-    void aDirectoryPutBackFromACopyLosesNothingThatIsWrittenFromThenOn() {
-        String initialMembers = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
-        awaitReady(one, two);
+    void directoryRestoredFromCopyLosesNoLaterWrites() {
+        String initialMembers = clusterOption(0, 1);
+        NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest n2 = launch("two", "n2", 1, "--cluster", initialMembers);
+        awaitReady(n1, n2);
         String context = Objects.requireNonNull(put(0, "k", "monday", Map.of()).context());
-        stop(one, two);
+        stop(n1, n2);
         copy("one", "copy");
-        one = launch("one", "n1", 0);
-        two = launch("two", "n2", 1);
-        awaitReady(one, two);
+        n1 = launch("one", "n1", 0);
+        n2 = launch("two", "n2", 1);
+        awaitReady(n1, n2);
         put(0, "k", "tuesday", Map.of("Coterie-Context", context));
-        stop(one, two);
+        stop(n1, n2);
 
-        one = launch("copy", "n1", 0);
-        two = launch("two", "n2", 1);
-        awaitReady(one, two);
+        n1 = launch("copy", "n1", 0);
+        n2 = launch("two", "n2", 1);
+        awaitReady(n1, n2);
         assertThat(put(0, "k", "IMPORTANT", Map.of()).status()).isEqualTo(204);
 
         assertThat(get(1, "/v1/kv/b/k")).contains("IMPORTANT", "tuesday");
     }
 
     @Test
-    void aCopyThatIsStartedBesideTheOriginalIsRejectedByName() {
-        String initialMembers = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
-        awaitReady(one, two);
+    void copyStartedWhileOriginalRunsIsRejectedAsDuplicate() {
+        String initialMembers = clusterOption(0, 1);
+        NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest n2 = launch("two", "n2", 1, "--cluster", initialMembers);
+        awaitReady(n1, n2);
         // As a volume's snapshot does, since a running node replaces files while they are copied.
-        two.pause();
+        n2.pause();
         copy("two", "copy");
-        two.resume();
+        n2.resume();
 
-        NodeUnderTest second = launch("copy", "n2", 2);
+        NodeUnderTest duplicate = launch("copy", "n2", 2);
 
-        assertThat(second.exitStatus()).isEqualTo(1);
-        assertThat(second.errors()).contains("node n2 is already running");
+        assertThat(duplicate.exitStatus()).isEqualTo(1);
+        assertThat(duplicate.stderr()).contains("node n2 is already running");
         PartitionableCluster.await(
-                "n1 has logged it", () -> one.errors().contains("node n2 is already running"));
+                "n1 has logged it", () -> n1.stderr().contains("node n2 is already running"));
         assertThat(put(1, "k", "v", Map.of("Coterie-W", "all")).status()).isEqualTo(204);
     }
 
     /** The address of the one's n2 is given to the other's. */
     @Test
-    void clustersThatWereFoundedByTheSameListNeverMix() {
-        NodeUnderTest ours = launch("ours1", "n1", 0, "--cluster", list(0));
-        NodeUnderTest theirs = launch("theirs1", "n1", 1, "--cluster", list(1));
-        awaitReady(ours, theirs);
-        NodeUnderTest joined = launch("ours2", "n2", 2, "--join", "127.0.0.1:" + peers.get(0));
-        NodeUnderTest other = launch("theirs2", "n2", 3, "--join", "127.0.0.1:" + peers.get(1));
-        awaitReady(joined, other);
+    void clustersBootstrappedWithSameMemberIdsRejectEachOther() {
+        NodeUnderTest firstClusterN1 = launch("ours1", "n1", 0, "--cluster", clusterOption(0));
+        NodeUnderTest secondClusterN1 = launch("theirs1", "n1", 1, "--cluster", clusterOption(1));
+        awaitReady(firstClusterN1, secondClusterN1);
+        NodeUnderTest joiner = launch("ours2", "n2", 2, "--join", "127.0.0.1:" + peerPorts.get(0));
+        NodeUnderTest secondClusterN2 =
+                launch("theirs2", "n2", 3, "--join", "127.0.0.1:" + peerPorts.get(1));
+        awaitReady(joiner, secondClusterN2);
         assertThat(document(0, "/v1/cluster").path("cluster"))
                 .isNotEqualTo(document(1, "/v1/cluster").path("cluster"));
         PartitionableCluster.await(
                 "both have joined", () -> isActive(0, "n2") && isActive(1, "n2"));
-        stop(joined, other);
+        stop(joiner, secondClusterN2);
 
         NodeUnderTest moved = launch("theirs2", "n2", 2);
         awaitReady(moved);
 
         PartitionableCluster.await(
-                "the strangers have met", () -> ours.errors().contains("belongs to cluster"));
+                "the strangers have met",
+                () -> firstClusterN1.stderr().contains("belongs to cluster"));
         assertThat(put(0, "k", "a secret", Map.of("Coterie-W", "one")).status()).isEqualTo(204);
         assertThat(client(2).get("/v1/kv/b/k?replica=n2").status()).isEqualTo(404);
         PartitionableCluster.await(
@@ -176,8 +183,8 @@ class IdentityProcessesTest {
                 () -> put(1, "k", "known", Map.of("Coterie-W", "all")).status() == 204);
     }
 
-    private boolean isActive(int place, String id) {
-        for (JsonNode member : document(place, "/v1/cluster").path("members")) {
+    private boolean isActive(int portIndex, String id) {
+        for (JsonNode member : document(portIndex, "/v1/cluster").path("members")) {
             if (member.path("id").asText().equals(id)) {
                 return member.path("state").asText().equals("active");
             }
@@ -186,8 +193,8 @@ class IdentityProcessesTest {
     }
 
     @Test
-    void aClusterWhoseAddressesHaveAllChangedGoesOn() {
-        String before = list(0, 1, 2);
+    void clusterResumesAfterAllAddressesChange() {
+        String before = clusterOption(0, 1, 2);
         awaitReady(
                 launch("one", "n1", 0, "--cluster", before),
                 launch("two", "n2", 1, "--cluster", before),
@@ -195,7 +202,7 @@ class IdentityProcessesTest {
         put(0, "k", "v", Map.of());
         stop(started.toArray(new NodeUnderTest[0]));
 
-        String after = list(3, 4, 5);
+        String after = clusterOption(3, 4, 5);
         awaitReady(
                 launch("one", "n1", 3, "--cluster", after),
                 launch("two", "n2", 4, "--cluster", after),
@@ -204,22 +211,28 @@ class IdentityProcessesTest {
         PartitionableCluster.await("they find each other", () -> get(3, "/v1/kv/b/k").equals("v"));
         PartitionableCluster.await(
                 "the new addresses are agreed on",
-                () -> get(3, "/v1/cluster").contains("127.0.0.1:" + peers.get(5)));
+                () -> get(3, "/v1/cluster").contains("127.0.0.1:" + peerPorts.get(5)));
     }
 
     /** Nobody has told the others; and the list names one who is no founder, out of habit. */
     @Test
-    void aNodeThatComesFromAnotherAddressIsFoundThere() {
-        String initialMembers = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
-        awaitReady(one, two);
-        stop(two);
+    void nodeRestartedAtNewAddressIsReachedByPeers() {
+        String initialMembers = clusterOption(0, 1);
+        NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest n2 = launch("two", "n2", 1, "--cluster", initialMembers);
+        awaitReady(n1, n2);
+        stop(n2);
 
-        two = launch("two", "n2", 3, "--cluster", initialMembers + ",n9=127.0.0.1:" + peers.get(4));
-        awaitReady(two);
+        n2 =
+                launch(
+                        "two",
+                        "n2",
+                        3,
+                        "--cluster",
+                        initialMembers + ",n9=127.0.0.1:" + peerPorts.get(4));
+        awaitReady(n2);
 
-        assertThat(two.errors()).contains("--cluster is used only to locate members");
+        assertThat(n2.stderr()).contains("--cluster is used only to locate members");
         PartitionableCluster.await(
                 "it takes part from there",
                 () -> put(0, "k", "v", Map.of("Coterie-W", "all")).status() == 204);
@@ -227,94 +240,96 @@ class IdentityProcessesTest {
 
     /** Both have lost n2's disk; one is told of the members of now, the other of those of old. */
     @Test
-    void whoseDirectoryIsEmptyFoundsNoSecondClusterBesideItsOwn() {
-        String initialMembers = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
-        awaitReady(one, two);
-        NodeUnderTest three = launch("three", "n3", 2, "--join", "127.0.0.1:" + peers.get(0));
-        awaitReady(three);
+    void memberWithEmptyDirectoryDoesNotBootstrapSecondCluster() {
+        String initialMembers = clusterOption(0, 1);
+        NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest n2 = launch("two", "n2", 1, "--cluster", initialMembers);
+        awaitReady(n1, n2);
+        NodeUnderTest n3 = launch("three", "n3", 2, "--join", "127.0.0.1:" + peerPorts.get(0));
+        awaitReady(n3);
         PartitionableCluster.await("n3 has joined", () -> isActive(0, "n3"));
-        two.close();
+        n2.close();
 
-        NodeUnderTest toldOfNow = launch("empty", "n2", 1, "--cluster", list(0, 1, 2));
+        NodeUnderTest withCurrentMembers =
+                launch("empty", "n2", 1, "--cluster", clusterOption(0, 1, 2));
         PartitionableCluster.await(
-                "they have met", () -> toldOfNow.errors().contains("belongs to cluster"));
+                "they have met", () -> withCurrentMembers.stderr().contains("belongs to cluster"));
         PartitionableCluster.await(
                 "it says why it does not serve",
                 () -> get(1, "/health/ready").contains("belongs to cluster"));
-        toldOfNow.close();
+        withCurrentMembers.close();
 
-        one.close();
-        NodeUnderTest toldOfOld = launch("forgetful", "n2", 1, "--cluster", initialMembers);
-        assertThat(toldOfOld.exitStatus()).isEqualTo(1);
-        assertThat(toldOfOld.errors()).contains("its cluster is not new", "--join");
-        NodeUnderTest again = launch("forgetful", "n2", 1, "--cluster", initialMembers);
-        assertThat(again.exitStatus()).as("started again by a supervisor").isEqualTo(1);
+        n1.close();
+        NodeUnderTest withInitialMembers =
+                launch("forgetful", "n2", 1, "--cluster", initialMembers);
+        assertThat(withInitialMembers.exitStatus()).isEqualTo(1);
+        assertThat(withInitialMembers.stderr()).contains("its cluster is not new", "--join");
+        NodeUnderTest restarted = launch("forgetful", "n2", 1, "--cluster", initialMembers);
+        assertThat(restarted.exitStatus()).as("started again by a supervisor").isEqualTo(1);
     }
 
     @Test
-    void aListThatIsPassedOverIsComparedWithTheMembersOfToday() {
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", list(0));
-        awaitReady(one);
-        NodeUnderTest two = launch("two", "n2", 1, "--join", "127.0.0.1:" + peers.get(0));
-        awaitReady(two);
+    void clusterOptionWarnsOnlyIfItDiffersFromCurrentMembers() {
+        NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", clusterOption(0));
+        awaitReady(n1);
+        NodeUnderTest n2 = launch("two", "n2", 1, "--join", "127.0.0.1:" + peerPorts.get(0));
+        awaitReady(n2);
         PartitionableCluster.await("n2 has joined", () -> isActive(0, "n2"));
-        stop(one);
-        one = launch("one", "n1", 0, "--cluster", list(0));
-        awaitReady(one);
-        assertThat(one.errors()).contains("it lacks the members [n2]");
-        stop(one);
+        stop(n1);
+        n1 = launch("one", "n1", 0, "--cluster", clusterOption(0));
+        awaitReady(n1);
+        assertThat(n1.stderr()).contains("it lacks the members [n2]");
+        stop(n1);
 
-        one = launch("one", "n1", 0, "--cluster", list(0, 1));
+        n1 = launch("one", "n1", 0, "--cluster", clusterOption(0, 1));
 
-        awaitReady(one);
-        assertThat(one.errors()).doesNotContain("--cluster is used only to locate members");
+        awaitReady(n1);
+        assertThat(n1.stderr()).doesNotContain("--cluster is used only to locate members");
     }
 
     /** It would go on as a cluster of one, and nobody could tell it better. */
     @Test
-    void whoBelievesToBeAloneAgainstWhatItsDirectoryKnowsDoesNotServe() throws IOException {
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", list(0));
-        awaitReady(one);
-        stop(one);
+    void nodeWithOutdatedSingleMemberMetadataFailsToStart() throws IOException {
+        NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", clusterOption(0));
+        awaitReady(n1);
+        stop(n1);
         Path metadataLog = directory.resolve("one/coterie.agreement");
         byte[] before = Files.readAllBytes(metadataLog);
-        one = launch("one", "n1", 0);
-        awaitReady(one);
-        NodeUnderTest two = launch("two", "n2", 1, "--join", "127.0.0.1:" + peers.get(0));
-        awaitReady(two);
+        n1 = launch("one", "n1", 0);
+        awaitReady(n1);
+        NodeUnderTest n2 = launch("two", "n2", 1, "--join", "127.0.0.1:" + peerPorts.get(0));
+        awaitReady(n2);
         PartitionableCluster.await("n2 has joined", () -> isActive(0, "n2"));
-        stop(one);
+        stop(n1);
         Files.write(metadataLog, before);
 
-        NodeUnderTest again = launch("one", "n1", 0);
+        NodeUnderTest restarted = launch("one", "n1", 0);
 
-        assertThat(again.exitStatus()).isEqualTo(1);
-        assertThat(again.errors()).contains("predates the join of [n2]");
+        assertThat(restarted.exitStatus()).isEqualTo(1);
+        assertThat(restarted.stderr()).contains("predates the join of [n2]");
         Files.delete(metadataLog);
-        awaitReady(launch("one", "n1", 0, "--join", "127.0.0.1:" + peers.get(1)));
+        awaitReady(launch("one", "n1", 0, "--join", "127.0.0.1:" + peerPorts.get(1)));
         assertThat(isActive(0, "n2")).isTrue();
     }
 
     @Test
-    void whoIsAloneAndHasLostShardsDoesNotServeWithoutThem() throws IOException {
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", list(0));
-        awaitReady(one);
-        stop(one);
+    void onlyMemberFailsToStartWhenShardsAreMissing() throws IOException {
+        NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", clusterOption(0));
+        awaitReady(n1);
+        stop(n1);
         Files.move(directory.resolve("one/shard-0"), directory.resolve("lost"));
 
-        NodeUnderTest again = launch("one", "n1", 0);
+        NodeUnderTest restarted = launch("one", "n1", 0);
 
-        assertThat(again.exitStatus()).isEqualTo(1);
-        assertThat(again.errors()).contains("shards are missing");
+        assertThat(restarted.exitStatus()).isEqualTo(1);
+        assertThat(restarted.stderr()).contains("shards are missing");
     }
 
     @Test
-    void whoHasJustJoinedServesStrictRequestsAsSoonAsItIsReady() {
-        awaitReady(launch("one", "n1", 0, "--cluster", list(0)));
-        NodeUnderTest joined = launch("two", "n2", 1, "--join", "127.0.0.1:" + peers.get(0));
-        awaitReady(joined);
+    void newlyJoinedNodeServesStrictRequestsOnceReady() {
+        awaitReady(launch("one", "n1", 0, "--cluster", clusterOption(0)));
+        NodeUnderTest joiner = launch("two", "n2", 1, "--join", "127.0.0.1:" + peerPorts.get(0));
+        awaitReady(joiner);
 
         Map<String, String> strict = Map.of("Coterie-Quorum", "strict", "Coterie-W", "one");
         assertThat(put(1, "k", "v", strict).status()).isEqualTo(204);

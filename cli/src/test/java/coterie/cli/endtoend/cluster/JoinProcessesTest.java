@@ -26,9 +26,9 @@ class JoinProcessesTest {
     @TempDir private Path directory;
 
     /** What a node says the other is, or nothing where it is no member. */
-    private static String state(PartitionableCluster cluster, int node, String of) {
-        for (JsonNode member : cluster.document(node, "/v1/cluster").path("members")) {
-            if (member.path("id").asText().equals(of)) {
+    private static String memberState(PartitionableCluster cluster, int node, String memberId) {
+        for (JsonNode member : cluster.getJson(node, "/v1/cluster").path("members")) {
+            if (member.path("id").asText().equals(memberId)) {
                 return member.path("state").asText();
             }
         }
@@ -37,31 +37,33 @@ class JoinProcessesTest {
 
     private static void put(PartitionableCluster cluster, int node, String key) {
         byte[] value = key.getBytes(StandardCharsets.UTF_8);
-        ApiClient.ApiResponse answer =
+        ApiClient.ApiResponse response =
                 cluster.client(node)
                         .request("PUT", "/v1/kv/b/" + key, Map.of("Coterie-W", "2"), value);
-        assertThat(answer.status())
-                .as(new String(answer.body(), StandardCharsets.UTF_8))
+        assertThat(response.status())
+                .as(new String(response.body(), StandardCharsets.UTF_8))
                 .isEqualTo(204);
     }
 
     @Test
-    void aNodeThatDiesWhileItJoinsJoinsByTheSameCommandAndKnowsItAfterwards() {
+    void nodeKilledWhileJoiningResumesWithSameCommandAndThenIgnoresJoin() {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
             cluster.join(3, 0, "--standby");
-            await("n4 is a member", () -> state(cluster, 1, "n4").equals("standby"));
+            await("n4 is a member", () -> memberState(cluster, 1, "n4").equals("standby"));
             cluster.kill(3);
 
-            assertThat(cluster.join(3, 1, "--standby").line()).startsWith("ready ");
-            assertThat(state(cluster, 3, "n4")).isEqualTo("standby");
+            assertThat(cluster.join(3, 1, "--standby").nextLine()).startsWith("ready ");
+            assertThat(memberState(cluster, 3, "n4")).isEqualTo("standby");
             put(cluster, 3, "k");
-            await("all reach it", () -> cluster.reaches(0, 3) && cluster.reaches(2, 3));
+            await(
+                    "all reach it",
+                    () -> cluster.considersReachable(0, 3) && cluster.considersReachable(2, 3));
 
             cluster.kill(3);
             cluster.kill(2);
-            NodeUnderTest again = cluster.join(3, 2, "--standby"); // where nobody answers
-            assertThat(again.line()).startsWith("ready ");
-            assertThat(again.errors()).contains("--join is ignored");
+            NodeUnderTest restarted = cluster.join(3, 2, "--standby"); // where nobody answers
+            assertThat(restarted.nextLine()).startsWith("ready ");
+            assertThat(restarted.stderr()).contains("--join is ignored");
             assertThat(cluster.client(3).get("/v1/kv/b/k").status()).isEqualTo(200);
         }
     }
@@ -73,27 +75,29 @@ class JoinProcessesTest {
     }
 
     @Test
-    void whoLeavesEndsInOrderAndWhoWasRemovedIsToldSoWhenItComesBack() {
+    void leavingNodeExitsCleanlyAndFormerMembersAreRejectedOnRestart() {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 5).startAll()) {
             NodeUnderTest leaver = cluster.join(3, 0, "--standby");
-            assertThat(leaver.line()).startsWith("ready ");
+            assertThat(leaver.nextLine()).startsWith("ready ");
             assertThat(post(cluster, "n4/leave")).isEqualTo(202);
             assertThat(leaver.exitStatus()).isEqualTo(0);
-            assertThat(leaver.errors()).contains("coterie: n4 has left the cluster");
-            NodeUnderTest again = cluster.join(3, 0, "--standby");
-            assertThat(again.exitStatus()).isEqualTo(3);
-            assertThat(again.errors()).contains("n4 is no longer a member of the cluster");
+            assertThat(leaver.stderr()).contains("coterie: n4 has left the cluster");
+            NodeUnderTest restarted = cluster.join(3, 0, "--standby");
+            assertThat(restarted.exitStatus()).isEqualTo(3);
+            assertThat(restarted.stderr()).contains("n4 is no longer a member of the cluster");
 
             NodeUnderTest removed = cluster.join(4, 1, "--standby");
-            assertThat(removed.line()).startsWith("ready ");
+            assertThat(removed.nextLine()).startsWith("ready ");
             cluster.kill(4);
-            await("n5 is away", () -> !cluster.reaches(0, 3));
+            await("n5 is away", () -> !cluster.considersReachable(0, 3));
             assertThat(post(cluster, "n5/remove")).isEqualTo(202);
-            await("all know it", () -> state(cluster, 1, "n5").isEmpty());
-            NodeUnderTest back = cluster.join(4, 1, "--standby");
-            assertThat(back.exitStatus()).isEqualTo(3);
-            assertThat(back.line()).as("it was never ready").startsWith("(end of output)");
-            assertThat(back.errors())
+            await("all know it", () -> memberState(cluster, 1, "n5").isEmpty());
+            NodeUnderTest restartedAfterRemoval = cluster.join(4, 1, "--standby");
+            assertThat(restartedAfterRemoval.exitStatus()).isEqualTo(3);
+            assertThat(restartedAfterRemoval.nextLine())
+                    .as("it was never ready")
+                    .startsWith("(end of output)");
+            assertThat(restartedAfterRemoval.stderr())
                     .contains("coterie: ", "says: node n5 has left the cluster or was removed");
             cluster.wipe(4);
             assertRejected(cluster.join(4, 1), "n5 was a member before; ids cannot be reused");
@@ -101,16 +105,16 @@ class JoinProcessesTest {
     }
 
     @Test
-    void aNodeThatJoinsGetsPartitionsAndOneThatLeavesEndsOnceItHasHandedItsOwnOver() {
+    void joiningNodeReceivesPartitionsAndLeavingNodeExitsAfterHandover() {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
             putAll(cluster);
-            assertThat(cluster.join(3, 1).line()).startsWith("ready ");
-            await("n4 is active", () -> state(cluster, 3, "n4").equals("active"));
+            assertThat(cluster.join(3, 1).nextLine()).startsWith("ready ");
+            await("n4 is active", () -> memberState(cluster, 3, "n4").equals("active"));
             NodeUnderTest leaver = requireNonNull(cluster.process(1));
             assertThat(post(cluster, "n2/leave")).isEqualTo(202);
             assertThat(leaver.exitStatus()).isEqualTo(0);
-            assertThat(leaver.errors()).contains("handed over its data");
-            readAllAt(cluster, 3);
+            assertThat(leaver.stderr()).contains("handed over its data");
+            assertAllKeysReadableAt(cluster, 3);
             cluster.launch(1);
             assertThat(requireNonNull(cluster.process(1)).exitStatus()).isEqualTo(3);
         }
@@ -123,16 +127,16 @@ class JoinProcessesTest {
             await(
                     "all reach all",
                     () ->
-                            cluster.reaches(from, 0)
-                                    && cluster.reaches(from, 1)
-                                    && cluster.reaches(from, 2));
+                            cluster.considersReachable(from, 0)
+                                    && cluster.considersReachable(from, 1)
+                                    && cluster.considersReachable(from, 2));
         }
         for (int i = 0; i < KEYS; i++) {
             put(cluster, i % 3, "k" + i);
         }
     }
 
-    private static void readAllAt(PartitionableCluster cluster, int node) {
+    private static void assertAllKeysReadableAt(PartitionableCluster cluster, int node) {
         Map<String, String> strict = Map.of("Coterie-Quorum", "strict", "Coterie-R", "2");
         for (int i = 0; i < KEYS; i++) {
             ApiClient.ApiResponse read =
@@ -143,65 +147,69 @@ class JoinProcessesTest {
     }
 
     @Test
-    void aNewProcessTakesThePlaceOfAKilledOneAndHoldsAllThatItHeld() {
+    void replacementOfKilledNodeReceivesAllItsData() {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
             putAll(cluster);
             cluster.kill(1);
-            await("n2 is away", () -> !cluster.reaches(0, 1) && !cluster.reaches(2, 1));
+            await(
+                    "n2 is away",
+                    () -> !cluster.considersReachable(0, 1) && !cluster.considersReachable(2, 1));
             put(cluster, 0, "while%20n2%20is%20away");
 
-            assertThat(cluster.join(3, 0, "--replace", "n2").line()).startsWith("ready ");
+            assertThat(cluster.join(3, 0, "--replace", "n2").nextLine()).startsWith("ready ");
             for (int node : new int[] {0, 2, 3}) {
                 await(
                         "n4 is in the place of n2",
                         () ->
-                                state(cluster, node, "n4").equals("active")
-                                        && state(cluster, node, "n2").isEmpty());
+                                memberState(cluster, node, "n4").equals("active")
+                                        && memberState(cluster, node, "n2").isEmpty());
             }
-            readAllAt(cluster, 3);
+            assertAllKeysReadableAt(cluster, 3);
             for (String key : new String[] {"k0", "k" + (KEYS - 1), "while%20n2%20is%20away"}) {
                 assertThat(cluster.client(0).get("/v1/kv/b/" + key + "?replica=n4").status())
                         .as(key)
                         .isEqualTo(200);
             }
             cluster.launch(1);
-            NodeUnderTest back = requireNonNull(cluster.process(1));
-            assertThat(back.exitStatus()).isEqualTo(3);
-            assertThat(back.errors()).contains("node n2 has left the cluster or was removed");
+            NodeUnderTest restartedAfterRemoval = requireNonNull(cluster.process(1));
+            assertThat(restartedAfterRemoval.exitStatus()).isEqualTo(3);
+            assertThat(restartedAfterRemoval.stderr())
+                    .contains("node n2 has left the cluster or was removed");
         }
     }
 
     @Test
-    void whoFoundedAloneAndLostItsDiskDoesNotFoundAgain() {
+    void soleInitialMemberThatLostItsDiskDoesNotBootstrapAgain() {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 1, 2).startAll()) {
-            assertThat(cluster.join(1, 0, "--standby").line()).startsWith("ready ");
+            assertThat(cluster.join(1, 0, "--standby").nextLine()).startsWith("ready ");
             cluster.kill(0);
             cluster.wipe(0);
             cluster.launch(0);
-            NodeUnderTest again = requireNonNull(cluster.process(0));
-            assertThat(again.exitStatus()).isEqualTo(1);
-            assertThat(again.errors())
+            NodeUnderTest restarted = requireNonNull(cluster.process(0));
+            assertThat(restarted.exitStatus()).isEqualTo(1);
+            assertThat(restarted.stderr())
                     .contains("its cluster is not new: n2 is at epoch 2", "--join");
-            assertThat(requireNonNull(cluster.process(1)).errors())
+            assertThat(requireNonNull(cluster.process(1)).stderr())
                     .contains(
                             "node n2 is not a member of the cluster as node n1 knows it at epoch 1");
         }
     }
 
-    private static void assertRejected(NodeUnderTest node, String... words) {
+    private static void assertRejected(NodeUnderTest node, String... messages) {
         assertThat(node.exitStatus()).isEqualTo(1);
-        assertThat(node.errors()).contains("coterie: ").contains(words);
+        assertThat(node.stderr()).contains("coterie: ").contains(messages);
     }
 
     @Test
-    void whoCannotBeAMemberIsToldWhyAndTheRingStaysAsItIs() {
+    void invalidJoinsAreRejectedWithReasonAndRingIsUnchanged() {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 5).startAll()) {
             assertRejected(
-                    cluster.joinAs("n2", 3, 0), "n2 is already a member, at " + cluster.peer(1));
+                    cluster.joinAs("n2", 3, 0),
+                    "n2 is already a member, at " + cluster.peerAddress(1));
             assertRejected(cluster.join(3, 4), "cannot join: 127.0.0.1:", "cannot be reached");
             assertRejected(cluster.join(3, 0, "--replace", "n9"), "n9 is not a member");
             assertRejected(
-                    cluster.join(3, 0, "--cluster", "n4=" + cluster.peer(3)),
+                    cluster.join(3, 0, "--cluster", "n4=" + cluster.peerAddress(3)),
                     "--cluster and --join cannot be combined");
             assertRejected(
                     NodeUnderTest.start(
@@ -212,13 +220,13 @@ class JoinProcessesTest {
                             "--data",
                             directory.resolve("empty").toString(),
                             "--peer",
-                            cluster.peer(3)),
+                            cluster.peerAddress(3)),
                     "is empty",
                     "--cluster",
                     "--join");
-            JsonNode now = cluster.document(0, "/v1/cluster");
-            assertThat(now.path("members")).hasSize(3);
-            assertThat(now.path("epoch").asInt()).isEqualTo(1);
+            JsonNode status = cluster.getJson(0, "/v1/cluster");
+            assertThat(status.path("members")).hasSize(3);
+            assertThat(status.path("epoch").asInt()).isEqualTo(1);
         }
     }
 }

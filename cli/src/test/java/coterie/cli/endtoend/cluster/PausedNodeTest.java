@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * One of five nodes is paused, and its connections stay open. A write that was forwarded to it
  * would fail however long its timeout is, so the test counts successful writes. {@code
- * SilentNodeTest} checks their latency in virtual time.
+ * StalledNodeTest} checks their latency in virtual time.
  */
 @Timeout(600)
 @Tag("ci")
@@ -40,12 +40,12 @@ class PausedNodeTest {
     }
 
     @Test
-    void writesThroughTheOthersGoOn() {
+    void writesThroughOtherNodesSucceedWhileOneNodeIsPaused() {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
             for (int node = 0; node < NODES - 1; node++) {
-                int each = node;
-                await("it reaches the last", () -> cluster.reaches(each, NODES - 1));
-                await("it writes", () -> write(cluster, each, each) == 204);
+                int index = node;
+                await("it reaches the last", () -> cluster.considersReachable(index, NODES - 1));
+                await("it writes", () -> write(cluster, index, index) == 204);
             }
 
             Objects.requireNonNull(cluster.process(NODES - 1)).pause();

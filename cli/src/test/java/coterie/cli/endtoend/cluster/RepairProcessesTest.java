@@ -37,24 +37,24 @@ class RepairProcessesTest {
         return (prefix + key).getBytes(StandardCharsets.UTF_8);
     }
 
-    private interface ForKey {
+    private interface KeyTask {
         void run(int key);
     }
 
-    private static void inParallel(int keys, ForKey task) {
+    private static void inParallel(int keys, KeyTask task) {
         try (ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
-            List<Future<?>> all = new ArrayList<>();
+            List<Future<?>> futures = new ArrayList<>();
             for (int i = 0; i < CLIENTS; i++) {
                 int first = i;
-                all.add(
+                futures.add(
                         threads.submit(() -> {
                             for (int key = first; key < keys; key += CLIENTS) {
                                 task.run(key);
                             }
                         }));
             }
-            for (Future<?> each : all) {
-                each.get();
+            for (Future<?> future : futures) {
+                future.get();
             }
         } catch (ExecutionException | InterruptedException e) {
             throw new IllegalStateException(e);
@@ -65,36 +65,40 @@ class RepairProcessesTest {
         Map<String, String> headers = Map.of("Content-Type", "text/plain");
         inParallel(
                 keys,
-                key -> client.request("PUT", path(key), headers, value(prefix, key)).successful());
+                key ->
+                        client.request("PUT", path(key), headers, value(prefix, key))
+                                .requireSuccess());
     }
 
-    private static String heldBy(PartitionableCluster cluster, int node, int key) {
-        ApiClient.ApiResponse answer =
+    private static String readReplica(PartitionableCluster cluster, int node, int key) {
+        ApiClient.ApiResponse response =
                 cluster.client(node)
                         .request(
                                 "GET",
                                 path(key) + "?replica=" + PartitionableCluster.id(node),
-                                Map.of("Accept", ApiClient.OBJECT_DOCUMENT),
+                                Map.of("Accept", ApiClient.OBJECT_DOCUMENT_TYPE),
                                 null)
-                        .successfulOrAbsent();
-        return new String(answer.body(), StandardCharsets.UTF_8);
+                        .requireSuccessOrNotFound();
+        return new String(response.body(), StandardCharsets.UTF_8);
     }
 
-    private static void assertEqualAt(PartitionableCluster cluster, int keys, int... nodes) {
+    private static void assertReplicasEqual(PartitionableCluster cluster, int keys, int... nodes) {
         inParallel(
                 keys,
                 key -> {
-                    String first = heldBy(cluster, nodes[0], key);
+                    String first = readReplica(cluster, nodes[0], key);
                     assertThat(first).contains("siblings");
                     for (int node : nodes) {
-                        assertThat(heldBy(cluster, node, key)).as("key %d", key).isEqualTo(first);
+                        assertThat(readReplica(cluster, node, key))
+                                .as("key %d", key)
+                                .isEqualTo(first);
                     }
                 });
     }
 
     private static boolean hasNoHints(PartitionableCluster cluster, int... nodes) {
         for (int node : nodes) {
-            if (!cluster.document(node, "/v1/hints").path("targets").isEmpty()) {
+            if (!cluster.getJson(node, "/v1/hints").path("targets").isEmpty()) {
                 return false;
             }
         }
@@ -102,92 +106,94 @@ class RepairProcessesTest {
     }
 
     @Test
-    void aReplicaThatWasDownDuringWritesHasThemAllOnceItsHintsAreDelivered() {
-        missAndCatchUp(4_000);
+    void hintedHandoffDeliversWritesThatReplicaMissed() {
+        checkHintedHandoff(4_000);
     }
 
     @Test
     @Tag("long")
     @Tag("processes")
-    void aReplicaThatWasDownDuringManyWritesHasThemAllOnceItsHintsAreDelivered() {
-        missAndCatchUp(20_000);
+    void hintedHandoffDeliversManyWritesThatReplicaMissed() {
+        checkHintedHandoff(20_000);
     }
 
-    private void missAndCatchUp(int writes) {
+    private void checkHintedHandoff(int writes) {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3).startAll()) {
             write(cluster.client(0), "before", 100);
             cluster.kill(2);
             write(cluster.client(0), "during", writes);
-            JsonNode hints = cluster.document(0, "/v1/hints").path("targets");
+            JsonNode hints = cluster.getJson(0, "/v1/hints").path("targets");
             assertThat(hints.findValuesAsText("target")).containsExactly("n3");
             cluster.start(2);
             await("all hints are delivered", () -> hasNoHints(cluster, 0, 1));
             inParallel(
                     writes,
-                    key -> assertThat(heldBy(cluster, 2, key)).contains("\"during" + key + "\""));
-            assertEqualAt(cluster, 500, 0, 1, 2);
-            ApiClient.ApiResponse answer =
+                    key ->
+                            assertThat(readReplica(cluster, 2, key))
+                                    .contains("\"during" + key + "\""));
+            assertReplicasEqual(cluster, 500, 0, 1, 2);
+            ApiClient.ApiResponse response =
                     cluster.client(2)
                             .request("GET", path(777), Map.of("Coterie-N", "1"), null)
-                            .successful();
-            assertThat(new String(answer.body(), StandardCharsets.UTF_8)).isEqualTo("during777");
+                            .requireSuccess();
+            assertThat(new String(response.body(), StandardCharsets.UTF_8)).isEqualTo("during777");
         }
     }
 
     @Test
-    void bothSidesOfACutTakeWritesAndEveryReplicaHasThemAllOnceItIsHealed() {
+    void bothSidesOfNetworkPartitionAcceptWritesAndConvergeAfterHealing() {
         int keys = 400;
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 4).startAll()) {
-            cluster.cutAfter(2);
+            cluster.isolateFirstNodes(2);
             await(
                     "each side knows that it is alone",
                     () ->
-                            !cluster.reaches(0, 2)
-                                    && !cluster.reaches(1, 3)
-                                    && !cluster.reaches(2, 0)
-                                    && !cluster.reaches(3, 1)
-                                    && cluster.reaches(0, 1)
-                                    && cluster.reaches(3, 2));
+                            !cluster.considersReachable(0, 2)
+                                    && !cluster.considersReachable(1, 3)
+                                    && !cluster.considersReachable(2, 0)
+                                    && !cluster.considersReachable(3, 1)
+                                    && cluster.considersReachable(0, 1)
+                                    && cluster.considersReachable(3, 2));
             write(cluster.client(0), "left", keys);
             write(cluster.client(3), "right", keys);
             inParallel(
                     keys,
                     key -> {
                         // Each as a primary, or with a hint for one beyond the cut.
-                        assertThat(heldBy(cluster, 0, key)).contains("\"left" + key + "\"");
-                        assertThat(heldBy(cluster, 1, key)).contains("\"left" + key + "\"");
-                        assertThat(heldBy(cluster, 2, key)).contains("\"right" + key + "\"");
+                        assertThat(readReplica(cluster, 0, key)).contains("\"left" + key + "\"");
+                        assertThat(readReplica(cluster, 1, key)).contains("\"left" + key + "\"");
+                        assertThat(readReplica(cluster, 2, key)).contains("\"right" + key + "\"");
                     });
             cluster.heal();
             await("all hints are delivered", () -> hasNoHints(cluster, 0, 1, 2, 3));
             for (int key = 0; key < keys; key++) {
                 JsonNode list =
-                        cluster.document(
+                        cluster.getJson(
                                 0, "/v1/cluster/preference-list?bucket=repair&n=3&key=k" + key);
-                List<String> held = new ArrayList<>();
+                List<String> replicas = new ArrayList<>();
                 for (JsonNode primary : list.path("primaries")) {
                     int node = Integer.parseInt(primary.asText().substring(1)) - 1;
-                    held.add(heldBy(cluster, node, key));
+                    replicas.add(readReplica(cluster, node, key));
                 }
-                assertThat(held.getFirst()).contains("\"left" + key, "\"right" + key);
-                assertThat(held).as("key %d", key).containsOnly(held.getFirst());
+                assertThat(replicas.getFirst()).contains("\"left" + key, "\"right" + key);
+                assertThat(replicas).as("key %d", key).containsOnly(replicas.getFirst());
             }
         }
     }
 
     @Test
-    void aReplicaThatLostItsDirectoryHasEverythingAgainOnceItIsVerified() {
-        wipeAndCompare(3_000);
+    void antiEntropyRestoresWipedReplica() {
+        checkRepairAfterWipe(3_000);
     }
 
     @Test
     @Tag("long")
     @Tag("processes")
-    void aReplicaThatLostItsDirectoryHasEverythingAgainAmongManyKeys() {
-        wipeAndCompare(100_000);
+    void antiEntropyRestoresWipedReplicaWithManyKeys() {
+        checkRepairAfterWipe(100_000);
     }
 
-    private void wipeAndCompare(int keys) {
+    private void checkRepairAfterWipe(int keys) {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3).startAll()) {
             write(cluster.client(0), "kept", keys);
             cluster.kill(1);
@@ -195,9 +201,9 @@ class RepairProcessesTest {
             cluster.start(1);
             await(
                     "the replica is verified",
-                    () -> cluster.document(1, "/v1/hints").path("unverified").isEmpty());
+                    () -> cluster.getJson(1, "/v1/hints").path("unverified").isEmpty());
             await("all hints are delivered", () -> hasNoHints(cluster, 0, 1, 2));
-            assertEqualAt(cluster, keys, 0, 1, 2);
+            assertReplicasEqual(cluster, keys, 0, 1, 2);
         }
     }
 }

@@ -28,10 +28,10 @@ class RingUnderLoadTest {
     private PartitionableCluster cluster(int nodes) {
         PartitionableCluster cluster = new PartitionableCluster(directory, 3, nodes).startAll();
         for (int node = 0; node < 3; node++) {
-            int each = node;
+            int index = node;
             await(
                     "it is compared with the others",
-                    () -> cluster.document(each, "/v1/hints").path("unverified").isEmpty());
+                    () -> cluster.getJson(index, "/v1/hints").path("unverified").isEmpty());
         }
         return cluster;
     }
@@ -45,24 +45,31 @@ class RingUnderLoadTest {
     }
 
     /** Whether all of these nodes know that nothing is in progress and go by as many members. */
-    private static boolean isSettled(PartitionableCluster cluster, int members, int... nodes) {
+    private static boolean isRingChangeComplete(
+            PartitionableCluster cluster, int expectedMemberCount, int... nodes) {
         for (int node : nodes) {
-            JsonNode seen = cluster.document(node, "/v1/cluster");
-            boolean isDone = seen.path("change").isMissingNode() || seen.path("change").isNull();
+            JsonNode status = cluster.getJson(node, "/v1/cluster");
+            boolean isDone =
+                    status.path("change").isMissingNode() || status.path("change").isNull();
             int active = 0;
-            for (JsonNode member : seen.path("members")) {
+            for (JsonNode member : status.path("members")) {
                 active += member.path("state").asText().equals("active") ? 1 : 0;
             }
-            if (!isDone || active != members || seen.path("members").size() != members) {
+            if (!isDone
+                    || active != expectedMemberCount
+                    || status.path("members").size() != expectedMemberCount) {
                 return false;
             }
         }
         return true;
     }
 
-    private static void join(PartitionableCluster cluster, int node, int members, int... others) {
-        assertThat(cluster.join(node, others[0]).line()).startsWith("ready ");
-        await("n" + (node + 1) + " is active", () -> isSettled(cluster, members, others));
+    private static void join(
+            PartitionableCluster cluster, int node, int expectedMemberCount, int... others) {
+        assertThat(cluster.join(node, others[0]).nextLine()).startsWith("ready ");
+        await(
+                "n" + (node + 1) + " is active",
+                () -> isRingChangeComplete(cluster, expectedMemberCount, others));
     }
 
     /** The short form: one node joins, and another leaves. */
@@ -70,19 +77,19 @@ class RingUnderLoadTest {
     void nothingIsLostOrStaleWhileANodeJoinsAndAnotherLeaves(TestReporter reporter)
             throws InterruptedException {
         try (PartitionableCluster cluster = cluster(4);
-                HistoryUnderLoad load = new HistoryUnderLoad(cluster, 60, 3)) {
-            load.entry(0, 1, 2);
-            load.run("quiet", 300);
-            load.start("join");
+                StrictQuorumLoad load = new StrictQuorumLoad(cluster, 60, 3)) {
+            load.useNodes(0, 1, 2);
+            load.runPhase("quiet", 300);
+            load.startPhase("join");
             join(cluster, 3, 4, 0, 1, 2);
-            load.entry(1, 2, 3);
-            load.start("leave");
+            load.useNodes(1, 2, 3);
+            load.startPhase("leave");
             post(cluster, 1, "n1/leave");
-            await("n1 has left", () -> isSettled(cluster, 3, 1, 2, 3));
+            await("n1 has left", () -> isRingChangeComplete(cluster, 3, 1, 2, 3));
             load.stop();
-            load.assertAllIsThere();
+            load.assertNoLostOrStaleValues();
             load.report(reporter);
-            load.assertSucceeded("");
+            load.assertNoFailuresExceptIn("");
         }
     }
 
@@ -92,30 +99,32 @@ class RingUnderLoadTest {
     @Tag("processes")
     void nothingIsLostOrStaleThroughAllChanges(TestReporter reporter) throws InterruptedException {
         try (PartitionableCluster cluster = cluster(6);
-                HistoryUnderLoad load = new HistoryUnderLoad(cluster, 2_000, 4)) {
-            load.entry(0, 1, 2);
-            load.run("quiet", 10_000);
-            load.start("3 to 4");
+                StrictQuorumLoad load = new StrictQuorumLoad(cluster, 2_000, 4)) {
+            load.useNodes(0, 1, 2);
+            load.runPhase("quiet", 10_000);
+            load.startPhase("3 to 4");
             join(cluster, 3, 4, 0, 1, 2);
-            load.start("4 to 5");
+            load.startPhase("4 to 5");
             join(cluster, 4, 5, 0, 1, 2, 3);
-            load.entry(1, 2, 3, 4);
-            load.start("5 to 4");
+            load.useNodes(1, 2, 3, 4);
+            load.startPhase("5 to 4");
             post(cluster, 1, "n1/leave");
-            await("n1 has left", () -> isSettled(cluster, 4, 1, 2, 3, 4));
-            load.start("a node is killed");
-            load.entry(2, 3, 4);
+            await("n1 has left", () -> isRingChangeComplete(cluster, 4, 1, 2, 3, 4));
+            load.startPhase("a node is killed");
+            load.useNodes(2, 3, 4);
             cluster.kill(1);
             await(
                     "all know that n2 is away",
-                    () -> IntStream.of(2, 3, 4).noneMatch(node -> cluster.reaches(node, 0)));
-            load.start("it is replaced");
-            assertThat(cluster.join(5, 2, "--replace", "n2").line()).startsWith("ready ");
-            await("n6 is in its place", () -> isSettled(cluster, 4, 2, 3, 4, 5));
-            load.run("quiet again", 10_000);
-            load.assertAllIsThere();
+                    () ->
+                            IntStream.of(2, 3, 4)
+                                    .noneMatch(node -> cluster.considersReachable(node, 0)));
+            load.startPhase("it is replaced");
+            assertThat(cluster.join(5, 2, "--replace", "n2").nextLine()).startsWith("ready ");
+            await("n6 is in its place", () -> isRingChangeComplete(cluster, 4, 2, 3, 4, 5));
+            load.runPhase("quiet again", 10_000);
+            load.assertNoLostOrStaleValues();
             load.report(reporter);
-            load.assertSucceeded("a node is killed");
+            load.assertNoFailuresExceptIn("a node is killed");
         }
     }
 }

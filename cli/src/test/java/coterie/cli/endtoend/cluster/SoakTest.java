@@ -2,9 +2,9 @@ package coterie.cli.endtoend.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.testkit.Load;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.cli.testkit.VerifyLoad;
 import coterie.client.Coterie;
 import coterie.verify.Canary;
 import java.nio.file.Path;
@@ -33,13 +33,13 @@ class SoakTest {
     private static final Duration DURATION = Duration.ofMinutes(Long.getLong("soak.minutes", 15));
 
     @Test
-    void noPromiseIsBrokenAndNothingLeaks(@TempDir Path directory) throws Exception {
+    void guaranteesHoldAndNoResourcesLeak(@TempDir Path directory) throws Exception {
         RandomGenerator random = new SplittableRandom(Long.getLong("soak.seed", 1));
         try (PartitionableCluster cluster =
                         new PartitionableCluster(directory, NODES, "--anti-entropy.interval=1m")
                                 .startAll();
-                Load load =
-                        new Load(
+                VerifyLoad load =
+                        new VerifyLoad(
                                 new Canary(
                                         Coterie.of(
                                                 IntStream.range(0, NODES)
@@ -49,18 +49,18 @@ class SoakTest {
                                         true))) {
             List<NodeUnderTest.Footprint> footprints = new ArrayList<>();
             Map<String, Integer> faults = new TreeMap<>();
-            for (int fifth = 0; fifth < 5; fifth++) {
-                long end = System.nanoTime() + DURATION.toNanos() / 5;
-                while (System.nanoTime() - end < 0) {
-                    faults.merge(strike(cluster, random), 1, Integer::sum);
+            for (int period = 0; period < 5; period++) {
+                long deadlineNanos = System.nanoTime() + DURATION.toNanos() / 5;
+                while (System.nanoTime() - deadlineNanos < 0) {
+                    faults.merge(injectFault(cluster, random), 1, Integer::sum);
                     for (int i = 0; i < 5; i++) {
-                        load.proceed();
+                        load.awaitProgress();
                     }
                 }
                 footprints.add(Objects.requireNonNull(cluster.process(0)).footprint());
             }
             System.out.println(faults + "\n" + footprints);
-            System.out.println(load.assertGood());
+            System.out.println(load.stopAndAssertPassed());
 
             assertThat(footprints.getLast().liveHeapMiB())
                     .isLessThan(footprints.getFirst().liveHeapMiB() + 16);
@@ -72,14 +72,14 @@ class SoakTest {
     }
 
     /** Some faults are shorter than a lease, and some longer. */
-    private static String strike(PartitionableCluster cluster, RandomGenerator random)
+    private static String injectFault(PartitionableCluster cluster, RandomGenerator random)
             throws InterruptedException {
         int node = random.nextInt(1, NODES);
-        Duration lasts = Duration.ofMillis(random.nextLong(200, 14_000));
+        Duration duration = Duration.ofMillis(random.nextLong(200, 14_000));
         return switch (random.nextInt(3)) {
             case 0 -> {
                 cluster.kill(node);
-                Thread.sleep(lasts);
+                Thread.sleep(duration);
                 cluster.start(node);
                 yield "kills";
             }
@@ -87,13 +87,13 @@ class SoakTest {
                 NodeUnderTest paused =
                         Objects.requireNonNull(cluster.process(random.nextInt(NODES)));
                 paused.pause();
-                Thread.sleep(lasts);
+                Thread.sleep(duration);
                 paused.resume();
                 yield "pauses";
             }
             default -> {
-                cluster.cutAfter(node);
-                Thread.sleep(lasts);
+                cluster.isolateFirstNodes(node);
+                Thread.sleep(duration);
                 cluster.heal();
                 yield "cuts";
             }

@@ -29,8 +29,8 @@ class ZonesProcessesTest {
 
     private NodeUnderTest start(int node) {
         List<String> cluster = new ArrayList<>();
-        for (int to = 0; to < NODES; to++) {
-            cluster.add(PartitionableCluster.id(to) + "=127.0.0.1:" + ports.get(to));
+        for (int peer = 0; peer < NODES; peer++) {
+            cluster.add(PartitionableCluster.id(peer) + "=127.0.0.1:" + ports.get(peer));
         }
         return NodeUnderTest.start(
                 directory,
@@ -59,22 +59,22 @@ class ZonesProcessesTest {
 
     private JsonNode cluster(int node) {
         ApiClient client = new ApiClient("http://127.0.0.1:" + ports.get(NODES + node));
-        return ResponseJson.parse(client.get("/v1/cluster").successful().body());
+        return ResponseJson.parse(client.get("/v1/cluster").requireSuccess().body());
     }
 
     @Test
-    void theZonesOfInitialMembersAreAgreedOnWhenTheyHaveMet() {
+    void zonesOfInitialMembersReachAllNodesAfterBootstrap() {
         List<NodeUnderTest> nodes = new ArrayList<>();
         try {
             for (int node = 0; node < NODES; node++) {
                 nodes.add(start(node));
             }
-            nodes.forEach(node -> assertThat(node.line()).startsWith("ready "));
+            nodes.forEach(node -> assertThat(node.nextLine()).startsWith("ready "));
             for (int node = 0; node < NODES; node++) {
-                int at = node;
+                int index = node;
                 await(
                         "all know all zones",
-                        () -> zones(at).equals(List.of("zone-0", "zone-1", "zone-0")));
+                        () -> zones(index).equals(List.of("zone-0", "zone-1", "zone-0")));
             }
             await(
                     "nothing is under way",

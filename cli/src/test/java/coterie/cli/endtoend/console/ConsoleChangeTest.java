@@ -3,7 +3,7 @@ package coterie.cli.endtoend.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.Browser;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
@@ -22,42 +22,42 @@ class ConsoleChangeTest {
 
     @ParameterizedTest
     @EnumSource
-    void aDeadNodeIsReplaced(Browser.Hands hands, @TempDir Path directory) throws Exception {
+    void aDeadNodeIsReplaced(Browser.InputDevice inputDevice, @TempDir Path directory)
+            throws Exception {
         try (Browser browser = new Browser();
-                ClusterHere cluster =
-                        new ClusterHere(
+                EmbeddedCluster cluster =
+                        new EmbeddedCluster(
                                 directory,
                                 3,
                                 new SettingSources().flag(Setting.RING_LEASE, "3s"))) {
-            cluster.run(0, "put", "carts", "ann", "tea", "--w", "all").printed();
-            browser.use(hands);
+            cluster.run(0, "put", "carts", "ann", "tea", "--w", "all").assertSuccess();
+            browser.use(inputDevice);
             browser.open(cluster.url(0));
             browser.press("Change");
             try (NodeUnderTest standby = join(browser, directory)) {
-                assertThat(standby.line()).startsWith("ready");
-                browser.sees("n4 standby");
+                assertThat(standby.nextLine()).startsWith("ready");
+                browser.awaitText("n4 standby");
                 cluster.kill(1);
-                browser.sees("Degraded.*n2 active, unreachable");
+                browser.awaitText("Degraded.*n2 active, unreachable");
 
-                beginAndCancelWhatWaitsForTheDead(browser);
+                startAndCancelChangeBlockedByDeadNode(browser);
 
                 browser.press("Replace n2");
                 browser.press("Show the plan");
-                browser.sees("8 replicas will be copied");
-                assertThat(cluster.run(0, "status").printed()).doesNotContain("under way");
-                browser.inspect("plan");
+                browser.awaitText("8 replicas will be copied");
+                assertThat(cluster.run(0, "status").assertSuccess()).doesNotContain("under way");
+                browser.assertAccessible("plan");
                 browser.press("Begin the change");
-                browser.sees("Safe 3 members.*n4 active");
-                assertThat(cluster.run(0, "get", "carts", "ann", "--replica", "n4").printed())
+                browser.awaitText("Safe 3 members.*n4 active");
+                assertThat(cluster.run(0, "get", "carts", "ann", "--replica", "n4").assertSuccess())
                         .isEqualTo("tea");
             }
-            assertThat(browser.complaints()).isEmpty();
+            assertThat(browser.consoleErrors()).isEmpty();
         }
     }
 
     @Test
-    void aButtonKeepsTheFocusWhileLinesAndRowsAboveItComeAndGo(@TempDir Path directory)
-            throws Exception {
+    void buttonKeepsFocusWhenContentAboveItChanges(@TempDir Path directory) throws Exception {
         String script =
                 """
                 const from = (file) => import(new URL(file, document.querySelector("script[src]").src));
@@ -80,10 +80,10 @@ class ConsoleChangeTest {
                 });
                 """;
         try (Browser browser = new Browser();
-                ClusterHere cluster = new ClusterHere(directory, 1, new SettingSources())) {
+                EmbeddedCluster cluster = new EmbeddedCluster(directory, 1, new SettingSources())) {
             browser.open(cluster.url(0));
 
-            assertThat(browser.run(script)).isEqualTo("Stop, Leave n2, lost");
+            assertThat(browser.runScript(script)).isEqualTo("Stop, Leave n2, lost");
         }
     }
 
@@ -93,19 +93,19 @@ class ConsoleChangeTest {
         browser.type("HTTP address", "127.0.0.1:" + ports.get(0));
         browser.type("Peer address", "127.0.0.1:" + ports.get(1));
         browser.press("Copy the command");
-        browser.sees("Copied|Selected");
+        browser.awaitText("Copied|Selected");
         String command =
                 browser.text("pre").replace("./coterie ", "").replace("data/", directory + "/");
         return NodeUnderTest.start(directory, (command + " --ring.lease 3s").split(" ", -1));
     }
 
-    private static void beginAndCancelWhatWaitsForTheDead(Browser browser) throws IOException {
+    private static void startAndCancelChangeBlockedByDeadNode(Browser browser) throws IOException {
         browser.press("Weight and zone n4");
         browser.type("Weight", "1");
         browser.press("Show the plan");
         browser.press("Begin the change");
-        browser.sees("In progress: set n4.*Waiting for n2 to (copy|compare)");
-        browser.inspect("change");
+        browser.awaitText("In progress: set n4.*Waiting for n2 to (copy|compare)");
+        browser.assertAccessible("change");
         browser.press("Cancel the change");
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.Browser;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import java.nio.file.Path;
@@ -24,12 +24,13 @@ abstract class ConsoleFixture {
     final Browser browser = new Browser();
 
     @SuppressWarnings("NullAway.Init") // start() sets it
-    ClusterHere cluster;
+    EmbeddedCluster cluster;
 
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
         cluster =
-                new ClusterHere(directory, 4, new SettingSources().flag(Setting.PARTITIONS, "32"));
+                new EmbeddedCluster(
+                        directory, 4, new SettingSources().flag(Setting.PARTITIONS, "32"));
         for (String name : List.of("ann", "bob", "cem", "dora", "eve")) {
             put("kv/carts/" + name, "application/json", "[\"tea\"]");
         }
@@ -37,8 +38,8 @@ abstract class ConsoleFixture {
     }
 
     @AfterEach
-    void nothingWasThrownOrRejectedByThePolicy() {
-        assertThat(browser.complaints()).isEmpty();
+    void assertNoScriptErrorsOrCspViolations() {
+        assertThat(browser.consoleErrors()).isEmpty();
     }
 
     @AfterAll
@@ -50,12 +51,12 @@ abstract class ConsoleFixture {
     void put(String path, String type, String value) {
         cluster.api(0)
                 .request("PUT", "/v1/" + path, Map.of("Content-Type", type), value.getBytes(UTF_8))
-                .successful();
+                .requireSuccess();
     }
 
     String get(String path) {
-        ApiClient.ApiResponse answer = cluster.api(1).get("/v1/" + path);
-        return answer.status() + " " + new String(answer.body(), UTF_8);
+        ApiClient.ApiResponse response = cluster.api(1).get("/v1/" + path);
+        return response.status() + " " + new String(response.body(), UTF_8);
     }
 
     void open(String view) {

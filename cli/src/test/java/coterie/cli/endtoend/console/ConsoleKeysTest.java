@@ -16,47 +16,49 @@ import org.openqa.selenium.Keys;
 @Tag("ci")
 class ConsoleKeysTest extends ConsoleFixture {
 
-    private static final String HOSTILE =
+    private static final String XSS_PAYLOAD =
             "<script>document.title='ran'</script><img src=x onerror=alert(1)>";
     private static final String HEBREW = "שלום עולם";
 
     private void openKey(String bucket, String key) {
         open("keys");
         browser.press("carts");
-        browser.control("ann");
+        browser.awaitControl("ann");
         browser.type("Bucket", bucket);
         browser.press(key);
     }
 
     @Test
-    void siblingsAreMergedAndAWriteThatCameMeanwhileStays() throws IOException {
+    void mergingSiblingsKeepsConcurrentWrite() throws IOException {
         put(
                 "kv/lists/shopping",
                 "application/json",
                 "{\"json\": [\"tea\"], \"id\": 12345678901234567890.10}");
         put("kv/lists/shopping", "application/json", "[\"milk\", \"}\\\"\"]");
         openKey("lists", "shopping");
-        browser.sees("2 siblings.*12345678901234567890.10");
+        browser.awaitText("2 siblings.*12345678901234567890.10");
         assertThat(browser.text("pre"))
                 .isEqualTo(
                         "{\n  \"json\": [\n    \"tea\"\n  ],\n  \"id\": 12345678901234567890.10\n}");
         browser.press("Write the merge");
-        assertThat(browser.run("return document.querySelector('textarea').validity.valueMissing"))
+        assertThat(
+                        browser.runScript(
+                                "return document.querySelector('textarea').validity.valueMissing"))
                 .isEqualTo(true);
         browser.type("New value", "[\"tea\",\"milk\"]");
-        browser.inspect("siblings");
+        browser.assertAccessible("siblings");
         put("kv/lists/shopping", "application/json", "[ 98765432109876543210.0 ]\n");
 
         browser.press("Write the merge");
 
-        browser.sees("Written. 2 siblings");
+        browser.awaitText("Written. 2 siblings");
         assertThat(get("kv/lists/shopping"))
                 .startsWith("300")
                 .contains("[\"tea\",\"milk\"]")
                 .doesNotContain("1234567890123");
         browser.press(
                 "Keep only this, sibling " + (browser.text(".sibling").contains("98765") ? 1 : 2));
-        browser.sees("Written. One value");
+        browser.awaitText("Written. One value");
         assertThat(get("kv/lists/shopping")).isEqualTo("200 [ 98765432109876543210.0 ]\n");
     }
 
@@ -64,27 +66,27 @@ class ConsoleKeysTest extends ConsoleFixture {
     void aMapIsCreatedAndUpdatedWithoutRounding() throws IOException {
         put("kv/maps/home", "text/plain", "plain");
         openKey("maps", "home");
-        browser.sees("One value");
-        assertThat(browser.control("Update the map").isDisplayed()).isFalse();
+        browser.awaitText("One value");
+        assertThat(browser.awaitControl("Update the map").isDisplayed()).isFalse();
         browser.press("Delete");
         browser.confirm();
-        browser.sees("Deleted");
+        browser.awaitText("Deleted");
 
         browser.type("Field", "visits");
         browser.type("Operand", "9007199254740993");
         browser.press("Update the map");
-        browser.sees("Updated. A map.*9007199254740993");
+        browser.awaitText("Updated. A map.*9007199254740993");
         browser.choose("Operation", "add");
-        browser.type("Operand", HOSTILE);
+        browser.type("Operand", XSS_PAYLOAD);
         browser.press("Update the map");
-        browser.sees("onerror");
-        browser.inspect("map");
+        browser.awaitText("onerror");
+        browser.assertAccessible("map");
 
-        assertThat(browser.offers("Write")).isFalse();
+        assertThat(browser.hasControl("Write")).isFalse();
         assertThat(get("kv/maps/home"))
                 .isEqualTo(
                         "200 {\"counters\":{\"visits\":9007199254740993},\"sets\":{\"visits\":[\""
-                                + HOSTILE
+                                + XSS_PAYLOAD
                                 + "\"]}}");
     }
 
@@ -92,13 +94,13 @@ class ConsoleKeysTest extends ConsoleFixture {
     void aWriteSetsATimeToLive() {
         put("kv/sessions/ann", "text/plain", "state");
         openKey("sessions", "ann");
-        browser.sees("One value");
+        browser.awaitText("One value");
         browser.type("Time to live", "soon");
         browser.press("Write");
-        browser.sees("1s to 36500d");
+        browser.awaitText("1s to 36500d");
         browser.type("Time to live", "30m");
         browser.press("Write");
-        browser.sees("Written.*expires");
+        browser.awaitText("Written.*expires");
     }
 
     @Test
@@ -109,46 +111,51 @@ class ConsoleKeysTest extends ConsoleFixture {
         openKey("log@", "c/10");
         browser.type("Key prefix", "c/");
         browser.press("Highest key first");
-        browser.sees("c/36.*c/35.*c/12");
+        browser.awaitText("c/36.*c/35.*c/12");
         browser.press("More keys");
-        browser.sees("c/36.*c/12.*c/11.*c/10");
+        browser.awaitText("c/36.*c/12.*c/11.*c/10");
     }
 
     @Test
-    void theUrlNamesTheKeyAndTheTablesMarkIt() {
+    void urlRestoresAndHighlightsSelectedKey() {
         put("kv/linked/a%20b&c=%23%3F", "text/plain", "12345");
         openKey("linked", "a b&c=#?");
-        browser.sees("One value");
+        browser.awaitText("One value");
 
-        browser.open(String.valueOf(browser.run("return location.href")));
+        browser.open(String.valueOf(browser.runScript("return location.href")));
 
-        browser.sees(
+        browser.awaitText(
                 "linked N = 3, R = quorum, W = quorum, sloppy, siblings.*a b&c=#\\? 5 B \\d.*One value.*12345");
         assertThat(
-                        browser.run(
+                        browser.runScript(
                                 "return [...document.querySelectorAll('th [aria-current]')].map((a) => a.text).join()"))
                 .isEqualTo("linked,a b&c=#?");
     }
 
     @Test
     void markupAndRightToLeftTextAreShownAsText() {
-        put("kv/odd/%3Cb%3Ea%2F..%2Fb+100%25%FF", "text/html", HOSTILE);
-        put("kv/odd/" + KeyParameters.encoded(HEBREW), "text/plain; charset=utf-8", HEBREW + " 1!");
+        put("kv/odd/%3Cb%3Ea%2F..%2Fb+100%25%FF", "text/html", XSS_PAYLOAD);
+        put(
+                "kv/odd/" + KeyParameters.percentEncode(HEBREW),
+                "text/plain; charset=utf-8",
+                HEBREW + " 1!");
 
         openKey("odd", "<b>a/../b+100%25%FF");
-        browser.sees(Pattern.quote(HOSTILE));
+        browser.awaitText(Pattern.quote(XSS_PAYLOAD));
         assertThat(
-                        browser.run(
+                        browser.runScript(
                                 "return document.querySelectorAll('main :is(script, img, b)').length"))
                 .isEqualTo(0L);
 
         browser.press(HEBREW);
-        browser.sees(HEBREW + " 1!");
-        assertThat(browser.run("return getComputedStyle(document.querySelector('pre')).direction"))
+        browser.awaitText(HEBREW + " 1!");
+        assertThat(
+                        browser.runScript(
+                                "return getComputedStyle(document.querySelector('pre')).direction"))
                 .isEqualTo("rtl");
         browser.type("Key prefix", "<b>a/../b+");
-        PartitionableCluster.await("the other key is gone", () -> !browser.offers(HEBREW));
-        browser.control("<b>a/../b+100%25%FF");
+        PartitionableCluster.await("the other key is gone", () -> !browser.hasControl(HEBREW));
+        browser.awaitControl("<b>a/../b+100%25%FF");
     }
 
     @Test
@@ -157,12 +164,13 @@ class ConsoleKeysTest extends ConsoleFixture {
             put(
                     space + "/pages/p",
                     "text/html",
-                    "<title>still</title>" + HOSTILE.replace("alert(1)", "1"));
+                    "<title>still</title>" + XSS_PAYLOAD.replace("alert(1)", "1"));
 
             browser.open(cluster.url(0) + "/v1/" + space + "/pages/p");
 
-            assertThat(browser.run("return document.title + ' ' + origin")).isEqualTo("still null");
-            assertThat(browser.complaints()).allMatch(complaint -> complaint.contains("sandbox"));
+            assertThat(browser.runScript("return document.title + ' ' + origin"))
+                    .isEqualTo("still null");
+            assertThat(browser.consoleErrors()).allMatch(error -> error.contains("sandbox"));
         }
     }
 
@@ -173,43 +181,43 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.press("ada");
         String version =
                 cluster.client().strongBucket("accounts", Codec.TEXT).get("ada").join().version();
-        browser.sees("at version .?" + version);
+        browser.awaitText("at version .?" + version);
         put("strong/accounts/ada", "text/plain", "70");
         browser.type("New value", "90");
 
         browser.press("Write");
-        browser.sees("70 .*Another client changed the key");
+        browser.awaitText("70 .*Another client changed the key");
         assertThat(get("strong/accounts/ada")).isEqualTo("200 70");
 
         browser.press("Write");
-        browser.sees("Written");
+        browser.awaitText("Written");
         assertThat(get("strong/accounts/ada")).isEqualTo("200 90");
         browser.press("Delete");
         browser.confirm();
-        browser.sees("Deleted");
+        browser.awaitText("Deleted");
         assertThat(get("strong/accounts/ada")).startsWith("404");
     }
 
     @Test
-    void anUntouchedValueIsWrittenAsItWas() {
+    void uneditedValueIsWrittenBackByteForByte() {
         put("kv/texts/mixed", "text/plain", "a\r\nb\nc\r");
         openKey("texts", "mixed");
 
         browser.press("Write");
 
-        browser.sees("Written");
+        browser.awaitText("Written");
         assertThat(get("kv/texts/mixed")).isEqualTo("200 a\r\nb\nc\r");
     }
 
     @Test
-    void aTrialAsksBeforeItWritesToARealBucketAndReplacesNothingUnseen() {
+    void trialWriteToRealBucketNeedsConfirmationAndKeepsExistingValue() {
         put("kv/real/tea", "text/plain", "precious");
         open("try");
 
         browser.type("Bucket", "real" + Keys.ENTER);
         browser.confirm();
 
-        browser.sees("Written");
+        browser.awaitText("Written");
         assertThat(get("kv/real/tea")).startsWith("300").contains("precious");
     }
 
@@ -222,12 +230,12 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.type("Key prefix", "old-");
         PartitionableCluster.await(
                 "only the prefix is listed",
-                () -> browser.offers("old-1") && !browser.offers("keep"));
+                () -> browser.hasControl("old-1") && !browser.hasControl("keep"));
 
         browser.press("Drop these keys");
         browser.confirm();
 
-        browser.sees("Deleted 2 keys");
+        browser.awaitText("Deleted 2 keys");
         assertThat(get("kv/tidied/keep")).isEqualTo("200 v");
     }
 }

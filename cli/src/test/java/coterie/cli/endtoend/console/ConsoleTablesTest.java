@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.DynamoClient;
 import coterie.cli.testkit.Browser;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.TestTables;
 import coterie.config.SettingSources;
 import java.nio.file.Files;
@@ -23,10 +23,10 @@ class ConsoleTablesTest {
             """;
 
     @Test
-    void aTokenShowsItsTablesAndTheirItems(@TempDir Path directory) throws Exception {
+    void consoleShowsOnlyTablesAndItemsThatTokenMayRead(@TempDir Path directory) throws Exception {
         try (Browser browser = new Browser();
-                ClusterHere cluster =
-                        new ClusterHere(directory, 3, new SettingSources()).withOwnId()) {
+                EmbeddedCluster cluster =
+                        new EmbeddedCluster(directory, 3, new SettingSources()).awaitClusterId()) {
             TestTables.create(cluster.api(0), "orders", 26);
             TestTables.create(cluster.api(0), "offers", 0);
             TestTables.create(cluster.api(0), "salaries", 0);
@@ -34,7 +34,8 @@ class ConsoleTablesTest {
             Path admin =
                     Files.writeString(
                             directory.resolve("token"),
-                            cluster.run(0, "token", "create", "ops", "--role=admin").printed());
+                            cluster.run(0, "token", "create", "ops", "--role=admin")
+                                    .assertSuccess());
             String token =
                     cluster.run(
                                     0,
@@ -44,28 +45,28 @@ class ConsoleTablesTest {
                                     "--role=read:o*",
                                     "--token-file",
                                     admin)
-                            .printed();
+                            .assertSuccess();
             browser.open(cluster.url(0) + "/#tables");
             browser.type("Token", token.strip());
             browser.press("Sign in");
-            browser.sees("0 items");
+            browser.awaitText("0 items");
             assertThat(browser.text()).doesNotContain("salaries");
 
             browser.press("orders");
-            browser.sees("by-g global index.*25 items so far");
+            browser.awaitText("by-g global index.*25 items so far");
             browser.press("More items");
-            browser.sees("27 items\\.");
+            browser.awaitText("27 items\\.");
             browser.type("Partition key", "no number");
             browser.press("Find");
-            browser.sees("400: ");
+            browser.awaitText("400: ");
             browser.type("Partition key", "99");
             browser.press("Find");
-            browser.sees("article: 12345678901234567890.*<b>fragile</b>.* 1 item\\.");
+            browser.awaitText("article: 12345678901234567890.*<b>fragile</b>.* 1 item\\.");
             browser.press("Show item 1");
 
-            browser.sees("\"N\": \"99\"");
-            browser.inspect("tables");
-            assertThat(browser.complaints()).isEmpty();
+            browser.awaitText("\"N\": \"99\"");
+            browser.assertAccessible("tables");
+            assertThat(browser.consoleErrors()).isEmpty();
         }
     }
 }

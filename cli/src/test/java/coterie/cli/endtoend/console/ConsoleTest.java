@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
 import java.io.IOException;
@@ -21,77 +21,81 @@ import org.openqa.selenium.Keys;
 @Tag("ci")
 class ConsoleTest extends ConsoleFixture {
 
-    private JsonNode whereIs(String bucket, String key) {
+    private JsonNode preferenceList(String bucket, String key) {
         return ResponseJson.parse(
                 cluster.api(0)
                         .get("/v1/cluster/preference-list?bucket=" + bucket + "&key=" + key)
                         .body());
     }
 
-    private String sentenceOf(String key) {
-        JsonNode where = whereIs("carts", key);
+    private String placementText(String key) {
+        JsonNode placement = preferenceList("carts", key);
         return key
                 + " is in partition "
-                + where.get("partition")
+                + placement.get("partition")
                 + ". Primaries: "
-                + where.get("primaries")
+                + placement
+                        .get("primaries")
                         .valueStream()
                         .map(JsonNode::asText)
                         .collect(Collectors.joining(" "));
     }
 
     @Test
-    void theRingShowsWhereAKeyIsThatIsHoveredOrFocused() throws IOException {
+    void ringShowsPlacementOfHoveredOrFocusedKey() throws IOException {
         open("ring");
-        browser.sees(
+        browser.awaitText(
                 "n4 default active 8 1 \\S+ test \\d+ [\\d.]+ MiB [\\d.]+ [MGT]iB.*all healthy");
         browser.type("Bucket", "carts");
-        browser.sees("Not signed in · full access");
+        browser.awaitText("Not signed in · full access");
         browser.hover("bob");
-        browser.sees(sentenceOf("bob"));
-        browser.inspect("ring");
+        browser.awaitText(placementText("bob"));
+        browser.assertAccessible("ring");
 
-        String colours =
+        String countColoursScript =
                 "return new Set([...document.querySelectorAll('.ring path')]"
                         + ".map((one) => one.classList[0]).filter((name) => /c\\d/.test(name))).size";
-        assertThat(browser.run(colours)).isEqualTo(4L);
+        assertThat(browser.runScript(countColoursScript)).isEqualTo(4L);
         browser.press("Colour by zone");
-        assertThat(browser.run(colours)).isEqualTo(1L);
+        assertThat(browser.runScript(countColoursScript)).isEqualTo(1L);
 
-        browser.control("Key").sendKeys(Keys.TAB);
-        browser.sees(sentenceOf("ann"));
+        browser.awaitControl("Key").sendKeys(Keys.TAB);
+        browser.awaitText(placementText("ann"));
 
-        browser.control("Partition").sendKeys(Keys.END, Keys.ARROW_RIGHT, Keys.ARROW_RIGHT);
-        assertThat(browser.control("Partition").getDomAttribute("aria-valuetext"))
+        browser.awaitControl("Partition").sendKeys(Keys.END, Keys.ARROW_RIGHT, Keys.ARROW_RIGHT);
+        assertThat(browser.awaitControl("Partition").getDomAttribute("aria-valuetext"))
                 .startsWith("Partition 1: n");
     }
 
     @Test
-    void allOfThePageIsSmallAndComesFromItsNode() {
+    void pageIsSmallAndLoadsOnlyFromItsOwnOrigin() {
         open("protocols");
-        browser.sees("Step 1 of");
+        browser.awaitText("Step 1 of");
 
-        String all =
+        String entriesScript =
                 "return [...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')]";
         assertThat(
                         (Long)
-                                browser.run(
-                                        all
+                                browser.runScript(
+                                        entriesScript
                                                 + ".reduce((sum, one) => sum + one.encodedBodySize + 600, 0)"))
                 .isBetween(30_000L, 250_000L);
-        assertThat(browser.run(all + ".every((one) => one.name.startsWith(location.origin))"))
+        assertThat(
+                        browser.runScript(
+                                entriesScript
+                                        + ".every((one) => one.name.startsWith(location.origin))"))
                 .isEqualTo(true);
     }
 
     @Test
-    void thePolicyLetsNoInlineCodeRun() {
+    void contentSecurityPolicyBlocksInlineScripts() {
         open("ring");
 
-        browser.run(
+        browser.runScript(
                 "try { document.body.setAttribute('onclick', 'window.ran = 1') } catch {} document.body.click()");
 
-        assertThat(browser.run("return window.ran")).isNull();
-        assertThat(browser.complaints()).isNotEmpty();
+        assertThat(browser.runScript("return window.ran")).isNull();
+        assertThat(browser.consoleErrors()).isNotEmpty();
     }
 
     /** A key of which the node that serves the page is the first primary. */
@@ -99,90 +103,93 @@ class ConsoleTest extends ConsoleFixture {
         return IntStream.range(0, 1_000)
                 .mapToObj(number -> prefix + number)
                 .filter(key ->
-                        whereIs("coterie-trial", key).at("/primaries/0").asText().equals("n1"))
+                        preferenceList("coterie-trial", key)
+                                .at("/primaries/0")
+                                .asText()
+                                .equals("n1"))
                 .findFirst()
                 .orElseThrow();
     }
 
     @Test
-    void aTrialShowsWhatAReadRepairs() {
+    void trialViewShowsReadRepair() {
         open("try");
         browser.type("Key", keyOfFirstNode("coffee-"));
         browser.choose("Replicas (N)", "1");
         browser.press("Write");
-        browser.sees("Written; responses from n1\\..*n1 store ok [\\d.]+ ms");
+        browser.awaitText("Written; responses from n1\\..*n1 store ok [\\d.]+ ms");
 
         browser.choose("Replicas (N)", "3");
         browser.choose("Read quorum (R)", "3");
         browser.press("Read");
 
-        browser.sees(
+        browser.awaitText(
                 "Read cup 1; responses from.*n1 primary cup 1 cup 1 unchanged( n. primary nothing cup 1 repaired){2}");
     }
 
     @Test
-    void aDeadNodeShowsInTrialsSafetyAndLoadUntilItIsBack() throws Exception {
+    void deadNodeAppearsInTrialSafetyAndLoadViewsUntilRestarted() throws Exception {
         String key = keyOfFirstNode("tea-");
-        JsonNode where = whereIs("coterie-trial", key);
-        String dead = where.at("/primaries/1").asText();
-        String fallback = where.at("/fallbacks/0").asText();
+        JsonNode placement = preferenceList("coterie-trial", key);
+        String dead = placement.at("/primaries/1").asText();
+        String fallback = placement.at("/fallbacks/0").asText();
         open("try");
         browser.type("Key", key);
         browser.choose("Write quorum (W)", "3");
         cluster.kill(dead.charAt(1) - '1');
         try {
-            browser.sees("Degraded");
+            browser.awaitText("Degraded");
             browser.press("Write");
-            browser.sees(
+            browser.awaitText(
                     fallback
                             + " store, as a fallback for "
                             + dead
                             + " ok.*"
                             + fallback
                             + " fallback nothing cup 1 stores it as a hint");
-            browser.inspect("trial");
+            browser.assertAccessible("trial");
             browser.choose("Quorum type", "strict");
             browser.press("Write");
-            browser.sees("503: .*may have taken effect");
+            browser.awaitText("503: .*may have taken effect");
             browser.press("Load");
-            browser.sees(dead + " unreachable");
+            browser.awaitText(dead + " unreachable");
             browser.press("Safety");
-            browser.sees(
+            browser.awaitText(
                     "safe\\? "
                             + dead
                             + " is unreachable. Restart it.*"
                             + fallback
                             + " holds 1 hint for "
                             + dead);
-            browser.sees(dead + " is missing 24 \\d.* All replicas are healthy 8 \\d");
-            browser.inspect("safety");
+            browser.awaitText(dead + " is missing 24 \\d.* All replicas are healthy 8 \\d");
+            browser.assertAccessible("safety");
         } finally {
             cluster.start(dead.charAt(1) - '1');
         }
 
         browser.press("Try N, R, W");
-        browser.sees(dead + " primary no response cup 2 caught up after the response");
+        browser.awaitText(dead + " primary no response cup 2 caught up after the response");
         browser.press("Safety");
         browser.press("Start anti-entropy repair on this node");
-        browser.sees(
+        browser.awaitText(
                 "Every replica is reachable.*n1 yes round \\d+: done.*No hints are pending.* \\d+:\\d\\d:\\d\\d");
     }
 
     @Test
-    void theAdvisorNamesASettingOnceThereAreWritesAndTheLoadShowsThem() throws IOException {
+    void advisorRecommendsQuorumsAfterWritesAndLoadViewShowsTraffic() throws IOException {
         open("advisor");
         browser.press("Make 400 trial writes");
-        browser.sees("is the fastest.*R = 1, W = 1 .*% and .*%, from \\d+");
-        browser.inspect("advisor");
+        browser.awaitText("is the fastest.*R = 1, W = 1 .*% and .*%, from \\d+");
+        browser.assertAccessible("advisor");
 
         browser.type("Required fresh reads (%)", "100");
         browser.press("Advise");
-        browser.sees("fastest none");
+        browser.awaitText("fastest none");
         browser.type("Required fresh reads (%)", "0");
         browser.press("Advise");
-        browser.sees("R = 1, W = 1 is the fastest [^.]*, but it tolerates fewer failures");
+        browser.awaitText("R = 1, W = 1 is the fastest [^.]*, but it tolerates fewer failures");
 
-        assertThat(cluster.run(2, "advise", "--fresh", "1", "--after", "1s").printed())
+        assertThat(cluster.run(2, "advise", "--fresh", "1", "--after", "1s").assertSuccess())
                 .startsWith(
                         "R=1 W=1 is the cheapest of N=3 with 1 % of the reads fresh 1000 ms after")
                 .containsPattern(
@@ -197,7 +204,7 @@ class ConsoleTest extends ConsoleFixture {
                                 && browser.text()
                                         .matches(
                                                 ".* n2 [1-9][\\d.,]* 0 [\\d.]+ [\\d.]+ 0 0 [\\d.]+ .*"));
-        browser.inspect("load");
+        browser.assertAccessible("load");
     }
 
     @Test
@@ -208,27 +215,31 @@ class ConsoleTest extends ConsoleFixture {
         browser.press("Forward");
         browser.press("Forward");
         browser.press("Back");
-        browser.sees("Step 2 of 34");
-        assertThat(browser.run("return document.querySelectorAll('.play tbody tr').length"))
+        browser.awaitText("Step 2 of 34");
+        assertThat(browser.runScript("return document.querySelectorAll('.play tbody tr').length"))
                 .isEqualTo(2L);
 
         browser.press("To the end");
-        browser.sees("Step 34 of 34.*Outcome");
-        browser.control("Step").sendKeys(Keys.ARROW_LEFT);
-        browser.sees("Step 33 of 34");
-        browser.inspect("protocols");
+        browser.awaitText("Step 34 of 34.*Outcome");
+        browser.awaitControl("Step").sendKeys(Keys.ARROW_LEFT);
+        browser.awaitText("Step 33 of 34");
+        browser.assertAccessible("protocols");
     }
 
     @Test
-    void withRolesItAsksForATokenAndOffersWhatThatMayDo(@TempDir Path directory) throws Exception {
-        try (ClusterHere closed = new ClusterHere(directory, 1, new SettingSources())) {
-            closed.run(0, "put", "prices", "tea", "3").printed();
-            closed.run(0, "put", "salaries", "ann", "4").printed();
-            assertThat(closed.run(0, "advise").printed()).startsWith("no advice yet: 0 writes");
+    void securedConsoleRequiresTokenAndOffersOnlyPermittedActions(@TempDir Path directory)
+            throws Exception {
+        try (EmbeddedCluster secured = new EmbeddedCluster(directory, 1, new SettingSources())) {
+            secured.run(0, "put", "prices", "tea", "3").assertSuccess();
+            secured.run(0, "put", "salaries", "ann", "4").assertSuccess();
+            assertThat(secured.run(0, "advise").assertSuccess())
+                    .startsWith("no advice yet: 0 writes");
             String admin =
-                    closed.run(0, "token", "create", "ops", "--role", "admin").printed().strip();
+                    secured.run(0, "token", "create", "ops", "--role", "admin")
+                            .assertSuccess()
+                            .strip();
             String reader =
-                    closed.run(
+                    secured.run(
                                     0,
                                     "token",
                                     "create",
@@ -237,27 +248,27 @@ class ConsoleTest extends ConsoleFixture {
                                     "read:pri*",
                                     "--token-file",
                                     Files.writeString(directory.resolve("token"), admin))
-                            .printed()
+                            .assertSuccess()
                             .strip();
-            browser.open(closed.url(0) + "/#keys");
+            browser.open(secured.url(0) + "/#keys");
             browser.type("Token", "wrong" + Keys.ENTER);
-            browser.sees("the access token is invalid");
-            browser.inspect("token");
+            browser.awaitText("the access token is invalid");
+            browser.assertAccessible("token");
 
             browser.type("Token", reader + Keys.ENTER);
             browser.press("tea");
-            browser.sees(
+            browser.awaitText(
                     "At risk.*Signed in as shop · may read pri\\*.*requires the role write:prices");
             assertThat(browser.text()).doesNotContain("salaries");
-            assertThat(browser.offers("Write")).isFalse();
+            assertThat(browser.hasControl("Write")).isFalse();
             browser.press("Change");
-            browser.sees("Changes require the admin role");
-            assertThat(browser.offers("Leave n1")).isFalse();
+            browser.awaitText("Changes require the admin role");
+            assertThat(browser.hasControl("Leave n1")).isFalse();
 
             browser.press("Sign out");
             browser.type("Token", admin + Keys.ENTER);
-            browser.control("Leave n1");
+            browser.awaitControl("Leave n1");
         }
-        browser.sees("This node is not responding");
+        browser.awaitText("This node is not responding");
     }
 }

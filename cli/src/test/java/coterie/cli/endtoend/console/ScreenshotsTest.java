@@ -12,7 +12,7 @@ import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.ArchivedClasses;
 import coterie.cli.testkit.Browser;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -64,7 +64,7 @@ class ScreenshotsTest {
 
     @Test
     void everyViewIsCaptured(@TempDir Path directory) throws Exception {
-        List<String> command = new ArrayList<>(ArchivedClasses.java());
+        List<String> command = new ArrayList<>(ArchivedClasses.javaCommand());
         command.addAll(
                 List.of(
                         Main.class.getName(),
@@ -98,7 +98,7 @@ class ScreenshotsTest {
             captureData();
             captureLoad();
             dev.outputWriter(UTF_8).append("kill n2\n").flush();
-            browser.sees("Degraded");
+            browser.awaitText("Degraded");
             clients.shutdown();
             captureFailure();
         } finally {
@@ -111,8 +111,8 @@ class ScreenshotsTest {
     }
 
     private void storeSamples(List<JsonNode> cities) {
-        Ended.of("import", "cities", CITIES.toString(), "--key-field=id", "--url=" + url(0))
-                .printed();
+        CliResult.run("import", "cities", CITIES.toString(), "--key-field=id", "--url=" + url(0))
+                .assertSuccess();
         put(api, "buckets/last-viewed", "{\"conflict\":\"last-write-wins\"}");
         put(api, "strong/accounts/ann", "100");
         put(api, "kv/carts/ann", "[\"tea\",\"milk\"]");
@@ -146,57 +146,57 @@ class ScreenshotsTest {
                         "/v1/" + path,
                         Map.of("Content-Type", "application/json"),
                         json.getBytes(UTF_8))
-                .successful();
+                .requireSuccess();
     }
 
     private void captureData() throws IOException {
-        browser.sees("Safe 4 members.*all healthy");
+        browser.awaitText("Safe 4 members.*all healthy");
         browser.type("Bucket", "carts");
         browser.press("bob");
-        browser.sees("bob is in partition");
-        browser.illustrate("ring");
+        browser.awaitText("bob is in partition");
+        browser.saveDocsScreenshot("ring");
 
         browser.press("Keys");
         browser.press("carts");
         browser.press("ann");
-        browser.sees("2 siblings");
+        browser.awaitText("2 siblings");
         browser.type("New value", "[\"tea\",\"milk\",\"honey\"]");
-        browser.illustrate("siblings");
+        browser.saveDocsScreenshot("siblings");
 
         browser.press("Tables");
-        browser.sees("by-population.*Zürich");
-        browser.illustrate("tables");
+        browser.awaitText("by-population.*Zürich");
+        browser.saveDocsScreenshot("tables");
 
         browser.press("Protocols");
         browser.choose("Protocol", "paxos");
         browser.choose("Scenario", "failed-proposer");
         browser.press("To the end");
-        browser.sees("Outcome");
-        browser.illustrate("protocols");
+        browser.awaitText("Outcome");
+        browser.saveDocsScreenshot("protocols");
     }
 
     private void captureLoad() throws IOException {
         // Reloading drops the warm-up from the charts.
         browser.open(url(0) + "/#load");
-        browser.sees("3[1-9] s ago");
-        browser.sees("6\\d s ago");
-        browser.illustrate("load");
+        browser.awaitText("3[1-9] s ago");
+        browser.awaitText("6\\d s ago");
+        browser.saveDocsScreenshot("load");
 
         browser.press("Advisor");
-        browser.sees("is the fastest");
-        browser.illustrate("advisor");
+        browser.awaitText("is the fastest");
+        browser.saveDocsScreenshot("advisor");
     }
 
     private void captureFailure() throws IOException {
         browser.press("Change");
         browser.press("Remove n2");
         browser.press("Show the plan");
-        browser.sees("replicas will be copied");
-        browser.illustrate("plan");
+        browser.awaitText("replicas will be copied");
+        browser.saveDocsScreenshot("plan");
 
         browser.open(url(0) + "/#safety");
-        browser.sees("n2 is unreachable");
-        browser.illustrate("safety");
+        browser.awaitText("n2 is unreachable");
+        browser.saveDocsScreenshot("safety");
 
         browser.press("Try N, R, W");
         browser.type(
@@ -207,8 +207,8 @@ class ScreenshotsTest {
                         .orElseThrow());
         browser.choose("Write quorum (W)", "3");
         browser.press("Write");
-        browser.sees("stores it as a hint");
-        browser.illustrate("trial");
+        browser.awaitText("stores it as a hint");
+        browser.saveDocsScreenshot("trial");
     }
 
     private boolean isOnTheDeadNode(String key) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.client.BlockingBucket;
 import coterie.client.BlockingStrongBucket;
 import coterie.client.Codec;
@@ -37,12 +37,12 @@ class CollectionsEndToEndTest {
 
     @Test
     void clientsReadRangesInBothDirections() throws Exception {
-        try (ClusterHere cluster =
-                        new ClusterHere(
+        try (EmbeddedCluster cluster =
+                        new EmbeddedCluster(
                                         dir.resolve("data"),
                                         3,
                                         new SettingSources().flag(Setting.LIMITS_LISTING_KEYS, "3"))
-                                .withOwnId();
+                                .awaitClusterId();
                 Coterie client = cluster.client()) {
             BlockingBucket<String> ordinary =
                     client.bucket("orders@", Codec.TEXT, String::concat).blocking();
@@ -59,8 +59,8 @@ class CollectionsEndToEndTest {
             Range other = Range.prefix("anna/");
             ordinary.delete(ordinary.range(other).entries().getFirst());
             strong.delete(strong.range(other).entries().getFirst());
-            assertThat(all(ordinary::range, other)).isEmpty();
-            assertThat(all(strong::range, other)).isEmpty();
+            assertThat(readAllKeys(ordinary::range, other)).isEmpty();
+            assertThat(readAllKeys(strong::range, other)).isEmpty();
 
             var maps = client.maps("maps@").blocking();
             maps.update("anna/m", map -> map.increment("visits", 2));
@@ -69,26 +69,28 @@ class CollectionsEndToEndTest {
         }
     }
 
-    private static void checkRanges(Function<Range, RangePage<String>> bucket) {
+    private static void checkRanges(Function<Range, RangePage<String>> readRange) {
         Range ann = Range.prefix("ann/").limit(1);
-        assertThat(all(bucket, ann)).isEqualTo(KEYS);
-        assertThat(all(bucket, ann.reverse())).isEqualTo(KEYS.reversed());
-        assertThat(all(bucket, ann.from(KEYS.get(1)).before(KEYS.get(3))))
+        assertThat(readAllKeys(readRange, ann)).isEqualTo(KEYS);
+        assertThat(readAllKeys(readRange, ann.reverse())).isEqualTo(KEYS.reversed());
+        assertThat(readAllKeys(readRange, ann.from(KEYS.get(1)).before(KEYS.get(3))))
                 .isEqualTo(KEYS.subList(1, 3));
-        assertThat(all(bucket, ann.after(KEYS.get(1)).reverse()))
+        assertThat(readAllKeys(readRange, ann.after(KEYS.get(1)).reverse()))
                 .isEqualTo(KEYS.subList(2, 4).reversed());
-        assertThat(all(bucket, ann.from("ann/z").before("ann/a"))).isEmpty();
+        assertThat(readAllKeys(readRange, ann.from("ann/z").before("ann/a"))).isEmpty();
         assertThat(
                         IntStream.range(0, 8)
-                                .map(partition -> all(bucket, Range.partition(partition)).size())
+                                .map(partition ->
+                                        readAllKeys(readRange, Range.partition(partition)).size())
                                 .sum())
                 .isEqualTo(6);
     }
 
-    private static List<String> all(Function<Range, RangePage<String>> bucket, Range range) {
+    private static List<String> readAllKeys(
+            Function<Range, RangePage<String>> readRange, Range range) {
         List<String> keys = new ArrayList<>();
         for (Range rest = range; rest != null; ) {
-            RangePage<String> page = bucket.apply(rest);
+            RangePage<String> page = readRange.apply(rest);
             for (Versioned<String> entry : page.entries()) {
                 assertThat(entry.value()).contains(entry.key());
                 keys.add(entry.key());
@@ -98,8 +100,9 @@ class CollectionsEndToEndTest {
         return keys;
     }
 
-    private void checkCommands(ClusterHere cluster) {
-        cluster.run(0, "put", "orders@", "ann/0", "[1.10,\n2]", "--json", "--strong").printed();
+    private void checkCommands(EmbeddedCluster cluster) {
+        cluster.run(0, "put", "orders@", "ann/0", "[1.10,\n2]", "--json", "--strong")
+                .assertSuccess();
         String printed =
                 cluster.run(
                                 1,
@@ -110,16 +113,16 @@ class CollectionsEndToEndTest {
                                 "ann/",
                                 "--values",
                                 "--reverse")
-                        .printed();
+                        .assertSuccess();
         assertThat(printed).hasLineCount(5).endsWith("\"json\":[1.10, 2]}\n");
         assertThat(cluster.run(1, "keys", "orders@", "--reverse").err())
                 .contains("requires --values");
 
-        cluster.run(0, "export-all", dir.resolve("export")).printed();
+        cluster.run(0, "export-all", dir.resolve("export")).assertSuccess();
         cluster.api(0)
                 .request("DELETE", "/v1/strong/orders@?prefix=ann/", Map.of(), null)
-                .successful();
-        cluster.run(0, "import-all", dir.resolve("export")).printed();
+                .requireSuccess();
+        cluster.run(0, "import-all", dir.resolve("export")).assertSuccess();
         assertThat(
                         cluster.run(
                                         2,
@@ -129,12 +132,12 @@ class CollectionsEndToEndTest {
                                         "--prefix",
                                         "ann/",
                                         "--values")
-                                .printed())
+                                .assertSuccess())
                 .hasLineCount(5);
     }
 
     @Test
-    void collectionsWaitUntilTheUpgradeIsFinal() throws Exception {
+    void collectionsAreRejectedUntilUpgradeIsFinal() throws Exception {
         String keys = "{'keys':[{'bucket':'b@','key':'c/k'%s}]}";
         String[][] requests = {
             {"GET", "kv/b@/c/k", ""},
@@ -151,18 +154,19 @@ class CollectionsEndToEndTest {
             {"DELETE", "buckets/b@", ""},
             {"PUT", "tokens/t", "{'roles':['admin','read:b@']}"}
         };
-        try (ClusterHere cluster =
-                new ClusterHere(dir, 1, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(
+                        dir, 1, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             ApiClient api = new ApiClient(Coterie.builder(cluster.url(0)).attempts(1).build());
-            for (String[] one : requests) {
+            for (String[] request : requests) {
                 var response =
                         api.request(
-                                one[0],
-                                "/v1/" + one[1],
+                                request[0],
+                                "/v1/" + request[1],
                                 Map.of(),
-                                one[2].replace('\'', '"').getBytes(UTF_8));
+                                request[2].replace('\'', '"').getBytes(UTF_8));
                 assertThat(new String(response.body(), UTF_8))
-                        .as(one[1])
+                        .as(request[1])
                         .contains("not-ready", "once the upgrade is final");
             }
         }

@@ -3,8 +3,8 @@ package coterie.cli.endtoend.features;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.client.BlockingBucket;
 import coterie.client.BlockingStrongBucket;
 import coterie.client.Bucket;
@@ -31,13 +31,13 @@ class ExpiryEndToEndTest {
 
     @TempDir private Path directory;
 
-    private ClusterHere cluster(String name, int nodes) throws Exception {
-        return new ClusterHere(directory.resolve(name), nodes, new SettingSources());
+    private EmbeddedCluster cluster(String name, int nodes) throws Exception {
+        return new EmbeddedCluster(directory.resolve(name), nodes, new SettingSources());
     }
 
     @Test
     void theClientWritesReadsAndTouchesExpiries() throws Exception {
-        try (ClusterHere cluster = cluster("a", 3);
+        try (EmbeddedCluster cluster = cluster("a", 3);
                 Coterie client = cluster.client()) {
             assertThat(
                             cluster.api(2)
@@ -50,7 +50,7 @@ class ExpiryEndToEndTest {
                     .as("a ready node has cluster time")
                     .isEqualTo(204);
             BlockingBucket<String> bucket =
-                    client.bucket("b", Codec.TEXT, (one, _) -> one).blocking();
+                    client.bucket("b", Codec.TEXT, (sibling, _) -> sibling).blocking();
             Versioned<String> written = bucket.expiring(HOUR).add("k", "v");
             Instant first = bucket.expiresAt("k").orElseThrow();
             assertThat(first).isAfter(Instant.now().plus(HOUR.dividedBy(2)));
@@ -64,8 +64,8 @@ class ExpiryEndToEndTest {
             bucket.expiringAt(Instant.EPOCH).put(bucket.get("k"), "gone");
             assertThat(bucket.get("k").value()).isEmpty();
 
-            Bucket<String> lasting = bucket.expiringAt(FUTURE).async();
-            client.batch().add(lasting, "x", "v").sendOrFail().join();
+            Bucket<String> longLived = bucket.expiringAt(FUTURE).async();
+            client.batch().add(longLived, "x", "v").sendOrFail().join();
             assertThat(bucket.expiresAt("x")).contains(FUTURE);
 
             BlockingStrongBucket<String> strong = client.strongBucket("b", Codec.TEXT).blocking();
@@ -84,12 +84,12 @@ class ExpiryEndToEndTest {
     }
 
     @Test
-    void exportsKeepExpiriesAndLeaveOutWhatHasExpired() throws Exception {
+    void exportsKeepExpiriesAndOmitExpiredValues() throws Exception {
         Path backup = directory.resolve("backup.zip");
-        try (ClusterHere source = cluster("a", 1)) {
+        try (EmbeddedCluster source = cluster("a", 1)) {
             source.api(0)
                     .request("PUT", "/v1/buckets/b", Map.of(), "{\"ttl\":\"1h\"}".getBytes(UTF_8))
-                    .successful();
+                    .requireSuccess();
             for (List<String> kind : List.of(List.<String>of(), List.of("--strong"))) {
                 for (String command :
                         List.of(
@@ -101,25 +101,26 @@ class ExpiryEndToEndTest {
                                     0,
                                     Stream.concat(Stream.of(command.split(" ", -1)), kind.stream())
                                             .toArray())
-                            .printed();
+                            .assertSuccess();
                 }
             }
-            source.run(0, "export-all", directory.resolve("live")).printed();
-            source.run(0, "backup", backup).printed();
+            source.run(0, "export-all", directory.resolve("live")).assertSuccess();
+            source.run(0, "backup", backup).assertSuccess();
         }
-        Ended.of(
+        CliResult.run(
                         "export-all",
                         directory.resolve("offline").toString(),
                         "--from-backups",
                         backup.toString())
-                .printed();
+                .assertSuccess();
 
         for (String export : List.of("live", "offline")) {
-            try (ClusterHere target = cluster("of-" + export, 1)) {
-                target.run(0, "import-all", directory.resolve(export)).printed();
-                assertThat(target.run(0, "buckets").printed()).contains("TTL", "1h");
+            try (EmbeddedCluster target = cluster("of-" + export, 1)) {
+                target.run(0, "import-all", directory.resolve(export)).assertSuccess();
+                assertThat(target.run(0, "buckets").assertSuccess()).contains("TTL", "1h");
                 for (String space : List.of("/v1/kv/b/", "/v1/strong/b/")) {
-                    assertThat(target.api(0).get(space + "never").successful().expires()).isNull();
+                    assertThat(target.api(0).get(space + "never").requireSuccess().expires())
+                            .isNull();
                     assertThat(Instant.parse(target.api(0).get(space + "later").expires()))
                             .isEqualTo(FUTURE);
                     assertThat(target.api(0).get(space + "gone").status()).isEqualTo(404);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Expiry times and the expiry index survive {@code kill -9} of all nodes. */
 @Tag("ci")
 class ExpiryProcessesTest {
-    private static final List<String> SPACES = List.of("/v1/kv/b/", "/v1/strong/b/");
+    private static final List<String> KEY_SPACE_PATHS = List.of("/v1/kv/b/", "/v1/strong/b/");
 
     @TempDir private Path directory;
 
@@ -25,13 +25,13 @@ class ExpiryProcessesTest {
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 2, "--partitions=8").startAll()) {
             ApiClient api = cluster.client(0);
-            for (String space : SPACES) {
+            for (String keySpacePath : KEY_SPACE_PATHS) {
                 await(
                         "it is written",
                         () ->
                                 api.request(
                                                         "PUT",
-                                                        space + "late",
+                                                        keySpacePath + "late",
                                                         Map.of(
                                                                 "Coterie-Expires",
                                                                 "2100-01-01T00:00:00Z"),
@@ -43,7 +43,7 @@ class ExpiryProcessesTest {
                         () ->
                                 api.request(
                                                         "PUT",
-                                                        space + "soon",
+                                                        keySpacePath + "soon",
                                                         Map.of("Coterie-TTL", "1s"),
                                                         new byte[1])
                                                 .status()
@@ -65,9 +65,10 @@ class ExpiryProcessesTest {
                     () ->
                             (metrics(api) + metrics(cluster.client(1)))
                                     .contains("event=\"register-expired\"} 1"));
-            for (String space : SPACES) {
-                assertThat(api.get(space + "soon").status()).isEqualTo(404);
-                assertThat(api.get(space + "late").expires()).isEqualTo("2100-01-01T00:00:00.000Z");
+            for (String keySpacePath : KEY_SPACE_PATHS) {
+                assertThat(api.get(keySpacePath + "soon").status()).isEqualTo(404);
+                assertThat(api.get(keySpacePath + "late").expires())
+                        .isEqualTo("2100-01-01T00:00:00.000Z");
             }
         }
     }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.BlockingBucket;
 import coterie.client.BlockingStrongBucket;
@@ -32,12 +32,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Change feeds and watches through the Java client and the commands, on real nodes. */
 public class FeedEndToEndTest {
-    private static final ChangeOptions WAITING =
+    private static final ChangeOptions LONG_POLL =
             ChangeOptions.DEFAULT.waiting(Duration.ofSeconds(20));
 
     @TempDir private Path directory;
 
-    public static int turnOn(ApiClient api, String bucket) {
+    public static int enableFeed(ApiClient api, String bucket) {
         return api.request(
                         "PUT",
                         "/v1/buckets/" + bucket,
@@ -47,36 +47,36 @@ public class FeedEndToEndTest {
     }
 
     private static boolean hasFeed(ApiClient api) {
-        return api.properties("b").has("changes");
+        return api.bucketProperties("b").has("changes");
     }
 
     @Test
     @Tag("ci")
     void theClientAndTheCommandsFollowChanges() throws Exception {
-        try (ClusterHere cluster =
-                        new ClusterHere(directory.resolve("a"), 3, new SettingSources());
+        try (EmbeddedCluster cluster =
+                        new EmbeddedCluster(directory.resolve("a"), 3, new SettingSources());
                 Coterie client = cluster.client()) {
             BlockingBucket<String> bucket =
                     client.bucket(
                                     "b",
                                     Codec.TEXT,
-                                    (one, other) ->
-                                            one.compareTo(other) < 0 ? one + other : other + one)
+                                    (left, right) ->
+                                            left.compareTo(right) < 0 ? left + right : right + left)
                             .blocking();
             bucket.add("a%+ b", "x");
             bucket.add("a%+ b", "y");
             await(
                     "the feed is on",
                     () ->
-                            turnOn(cluster.api(0), "b") == 200
+                            enableFeed(cluster.api(0), "b") == 200
                                     && hasFeed(cluster.api(1))
                                     && hasFeed(cluster.api(2)));
-            ChangePage<String> first = bucket.changes(ChangePage.START, WAITING);
+            ChangePage<String> first = bucket.changes(ChangePage.START, LONG_POLL);
             assertThat(first.events()).containsExactly(bucket.get("a%+ b"));
 
-            Versioned<String> seen = bucket.get("k");
+            Versioned<String> current = bucket.get("k");
             for (String next : Arrays.asList("created", null, "again")) {
-                CompletableFuture<Versioned<String>> watch = bucket.async().watch(seen);
+                CompletableFuture<Versioned<String>> watch = bucket.async().watch(current);
                 await(
                         "the watch waits",
                         () ->
@@ -88,34 +88,37 @@ public class FeedEndToEndTest {
                                                                         .body(),
                                                                 UTF_8)
                                                         .contains("coterie_http_watchers 1")));
-                var _ = next == null ? bucket.delete(seen) : bucket.put(seen, next);
-                seen = watch.get(20, TimeUnit.SECONDS);
-                assertThat(seen.value()).isEqualTo(Optional.ofNullable(next));
+                var _ = next == null ? bucket.delete(current) : bucket.put(current, next);
+                current = watch.get(20, TimeUnit.SECONDS);
+                assertThat(current.value()).isEqualTo(Optional.ofNullable(next));
             }
-            assertThat(bucket.changes(first.cursor(), WAITING).events()).contains(seen);
+            assertThat(bucket.changes(first.cursor(), LONG_POLL).events()).contains(current);
 
             BlockingStrongBucket<String> strong = client.strongBucket("b", Codec.TEXT).blocking();
             Versioned<String> written = strong.put("k", "v");
-            assertThat(strong.changes(ChangePage.START, WAITING).events()).containsExactly(written);
+            assertThat(strong.changes(ChangePage.START, LONG_POLL).events())
+                    .containsExactly(written);
             strong.delete("k");
             assertThat(strong.watch(written).value()).isEmpty();
             assertThat(strong.watch(new Versioned<>("k", Optional.of("v"), "other")).value())
                     .isEmpty();
 
-            assertThat(cluster.run(1, "changes", "b", "--prefix=k").printed())
+            assertThat(cluster.run(1, "changes", "b", "--prefix=k").assertSuccess())
                     .contains("\"text\":\"again\"")
                     .endsWith("\"caughtUp\":true}\n")
                     .doesNotContain("\"x\"");
-            assertThat(cluster.run(2, "get", "b", "k", "--wait=100ms", "--changed").printed())
+            assertThat(cluster.run(2, "get", "b", "k", "--wait=100ms", "--changed").assertSuccess())
                     .isEqualTo("again");
-            assertThat(cluster.run(0, "verify", "--changes", "--maps", "--duration=1s").printed())
+            assertThat(
+                            cluster.run(0, "verify", "--changes", "--maps", "--duration=1s")
+                                    .assertSuccess())
                     .contains("ok      a copy built from the change feed", "ok      maps count");
-            cluster.run(0, "drop", "coterie-verify", "--yes").printed();
-            cluster.run(0, "export-all", directory.resolve("export")).printed();
-            cluster.run(0, "drop", "b", "--yes").printed();
+            cluster.run(0, "drop", "coterie-verify", "--yes").assertSuccess();
+            cluster.run(0, "export-all", directory.resolve("export")).assertSuccess();
+            cluster.run(0, "drop", "b", "--yes").assertSuccess();
             assertThat(cluster.api(0).get("/v1/changes/b").status()).isEqualTo(409);
-            cluster.run(0, "import-all", directory.resolve("export")).printed();
-            assertThat(cluster.run(0, "buckets").printed()).contains("CHANGES", "7d");
+            cluster.run(0, "import-all", directory.resolve("export")).assertSuccess();
+            assertThat(cluster.run(0, "buckets").assertSuccess()).contains("CHANGES", "7d");
             assertThat(cluster.run(0, "changes", "b", "--since=" + first.cursor()).err())
                     .contains("cursor-expired");
         }
@@ -124,16 +127,16 @@ public class FeedEndToEndTest {
     @Test
     @Tag("long")
     @Tag("processes")
-    void aCopyFromTheFeedEndsEqualToTheBucketAlthoughNodesAreKilled() {
+    void copyBuiltFromFeedMatchesBucketDespiteNodeKills() {
         try (PartitionableCluster cluster =
                         new PartitionableCluster(directory, 3, "--partitions=8").startAll();
                 Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2))) {
-            await("the feed is on", () -> turnOn(cluster.client(0), "b") == 200);
+            await("the feed is on", () -> enableFeed(cluster.client(0), "b") == 200);
             Canary canary = new Canary(client, "b", true, true, true);
-            AtomicBoolean goesOn = new AtomicBoolean(true);
+            AtomicBoolean isRunning = new AtomicBoolean(true);
             CompletableFuture<Void> load =
                     CompletableFuture.runAsync(
-                            () -> canary.load(40, goesOn::get), Thread::startVirtualThread);
+                            () -> canary.runLoad(40, isRunning::get), Thread::startVirtualThread);
             try {
                 for (int node = 0; node < 2; node++) {
                     awaitChecks(canary);
@@ -143,22 +146,22 @@ public class FeedEndToEndTest {
                 }
                 awaitChecks(canary);
             } finally {
-                goesOn.set(false);
+                isRunning.set(false);
             }
             load.join();
             for (int node = 0; node < 3; node++) {
                 cluster.client(node)
                         .request("POST", "/v1/anti-entropy", Map.of(), null)
-                        .successful();
+                        .requireSuccess();
             }
-            VerificationResults results = canary.conclude(Duration.ofSeconds(60));
-            assertThat(results.areGood()).as("%s", results.lines()).isTrue();
-            assertThat(results.lines()).anyMatch(line -> line.contains("change feed"));
+            VerificationResults results = canary.runFinalChecks(Duration.ofSeconds(60));
+            assertThat(results.hasPassed()).as("%s", results.reportLines()).isTrue();
+            assertThat(results.reportLines()).anyMatch(line -> line.contains("change feed"));
         }
     }
 
     private static void awaitChecks(Canary canary) {
-        long before = canary.findings().checks();
-        await("the load makes progress", () -> canary.findings().checks() > before + 50);
+        long before = canary.results().checkCount();
+        await("the load makes progress", () -> canary.results().checkCount() > before + 50);
     }
 }

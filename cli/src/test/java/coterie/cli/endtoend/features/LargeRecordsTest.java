@@ -31,16 +31,16 @@ class LargeRecordsTest {
     @TempDir private Path directory;
 
     @Test
-    void aNodeShedsReadsForWhoseRecordsItHasNoRoom() throws IOException {
+    void nodeRejectsReadsWith429WhenRecordsExceedItsMemory() throws IOException {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 2).startAll()) {
             ApiClient client = cluster.client(0);
-            PartitionableCluster.await("n1 reaches n2", () -> cluster.reaches(0, 1));
+            PartitionableCluster.await("n1 reaches n2", () -> cluster.considersReachable(0, 1));
             for (int i = 0; i < SIBLINGS; i++) {
-                var _ = client.request("PUT", PATH, Map.of(), new byte[1 << 20]).successful();
+                var _ = client.request("PUT", PATH, Map.of(), new byte[1 << 20]).requireSuccess();
             }
 
             for (int r = 1; r <= 2; r++) {
-                assertThat(readAtOnce(cluster, r))
+                assertThat(readConcurrently(cluster, r))
                         .as("R = %d", r)
                         .containsOnly("HTTP/1.1 300", "HTTP/1.1 429");
                 PartitionableCluster.await(
@@ -50,7 +50,8 @@ class LargeRecordsTest {
     }
 
     /** The node stands still while the requests are sent, so that it finds them all together. */
-    private static List<String> readAtOnce(PartitionableCluster cluster, int r) throws IOException {
+    private static List<String> readConcurrently(PartitionableCluster cluster, int r)
+            throws IOException {
         NodeUnderTest node = Objects.requireNonNull(cluster.process(0));
         int port = URI.create(cluster.url(0)).getPort();
         String request = "GET " + PATH + " HTTP/1.1\r\nHost: n1\r\nCoterie-R: " + r + "\r\n\r\n";

@@ -35,14 +35,14 @@ class MapProcessesTest {
 
     @Test
     @Tag("ci")
-    void someIncrementsSumUp() throws Exception {
+    void incrementsAreCountedCorrectlyUnderFaults() throws Exception {
         run(3_000);
     }
 
     @Test
     @Tag("long")
     @Tag("processes")
-    void aHundredThousandIncrementsSumUp() throws Exception {
+    void hundredThousandIncrementsAreCountedCorrectlyUnderFaults() throws Exception {
         run(100_000);
     }
 
@@ -67,26 +67,26 @@ class MapProcessesTest {
                     cluster.kill(fault / 2);
                     cluster.start(fault / 2);
                 } else {
-                    cluster.cutAfter(1 + fault / 2 % 2);
+                    cluster.isolateFirstNodes(1 + fault / 2 % 2);
                     awaitProgress(increments * (2 * fault + 2) / (2 * FAULTS + 1));
                     cluster.heal();
                 }
             }
-            for (Future<?> one : clients) {
-                one.get();
+            for (Future<?> future : clients) {
+                future.get();
             }
 
-            BlockingMapBucket all =
+            BlockingMapBucket allReplicas =
                     client.with("Coterie-R", "all")
                             .with("Coterie-Quorum", "strict")
                             .maps("b")
                             .blocking();
-            await("all replicas respond", () -> succeeds(() -> all.get("plain")));
-            assertThat(all.get("plain").counter("n"))
+            await("all replicas respond", () -> succeeds(() -> allReplicas.get("plain")));
+            assertThat(allReplicas.get("plain").counter("n"))
                     .isBetween((long) acknowledged.get(), (long) attempted.get());
             assertThat(acknowledged.get()).isGreaterThan(increments / 8);
             for (int key = 0; key < increments / 2 / IDS_PER_KEY; key++) {
-                assertThat(all.get("once" + key).counter("n"))
+                assertThat(allReplicas.get("once" + key).counter("n"))
                         .as("key %s", key)
                         .isEqualTo(IDS_PER_KEY);
             }

@@ -8,8 +8,8 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
-import coterie.cli.records.ObjectLine;
-import coterie.cli.testkit.ClusterHere;
+import coterie.cli.records.ExportLine;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.transfer.ImportedLine;
 import coterie.cli.transfer.MapImport;
 import coterie.client.Batch;
@@ -50,22 +50,22 @@ class MapsEndToEndTest {
                     + "\"registers\":{\"title\":\"Home\"},\"flags\":[\"public\"]}";
 
     private Path directory;
-    private ClusterHere cluster;
+    private EmbeddedCluster cluster;
     private ApiClient api;
     private Coterie client;
 
     @BeforeAll
     void start(@TempDir Path temporary) throws Exception {
         directory = temporary;
-        cluster = new ClusterHere(directory.resolve("nodes"), 4, new SettingSources());
+        cluster = new EmbeddedCluster(directory.resolve("nodes"), 4, new SettingSources());
         api = cluster.api(0);
         client = cluster.client();
         for (int node = 0; node < 4; node++) {
-            ApiClient one = cluster.api(node);
+            ApiClient nodeApi = cluster.api(node);
             await(
                     "maps are available",
                     () ->
-                            one.request(
+                            nodeApi.request(
                                                     "POST",
                                                     "/v1/kv/first/k",
                                                     Map.of("Coterie-Request-Id", "id"),
@@ -94,7 +94,7 @@ class MapsEndToEndTest {
     }
 
     @Test
-    void aMapIsOneValueUntilItsLastEntryIsRemoved() {
+    void mapIsReadAsSingleValueAndDisappearsWhenLastEntryIsRemoved() {
         ApiClient.ApiResponse created =
                 post(
                         "pages/home",
@@ -109,14 +109,14 @@ class MapsEndToEndTest {
                         "pages/home",
                         "{\"assign\":{\"title\":{ \"a\":\n[1.10, 1e400] }},"
                                 + "\"clear\":[\"title\",\"visits\"],\"disable\":[\"public\",\"absent\"]}")
-                .successful();
+                .requireSuccess();
         assertThat(get("pages/home"))
                 .isEqualTo(
                         "200 {\"sets\":{\"tags\":[\"new\"]},\"registers\":{\"title\":{\"a\":[1.10,1e400]}}}");
-        post("pages/home", "{\"remove\":{\"tags\":[\"new\"]}}").successful();
+        post("pages/home", "{\"remove\":{\"tags\":[\"new\"]}}").requireSuccess();
         assertThat(get("pages/home")).startsWith("200 {\"registers\"");
 
-        post("pages/home", "{\"clear\":[\"title\"]}").successful();
+        post("pages/home", "{\"clear\":[\"title\"]}").requireSuccess();
         assertThat(get("pages/home")).startsWith("404");
     }
 
@@ -143,7 +143,7 @@ class MapsEndToEndTest {
 
     @ParameterizedTest
     @MethodSource("badUpdates")
-    void aBadUpdateIsNamedAndChangesNothing(String json, String detail) {
+    void invalidUpdateIsRejectedWithReasonAndChangesNothing(String json, String detail) {
         assertThat(text(post("bad/k", json))).startsWith("400").contains(detail);
         assertThat(get("bad/k")).startsWith("404");
     }
@@ -152,9 +152,9 @@ class MapsEndToEndTest {
     void mapsDoNotMixWithPlainValuesExpiryOrLastWriteWins() {
         String update = "{\"enable\":[\"a\"]}";
         api.request("PUT", "/v1/kv/mixed/plain", Map.of("Coterie-W", "all"), new byte[1])
-                .successful();
+                .requireSuccess();
         api.request("POST", "/v1/kv/mixed/map", Map.of("Coterie-W", "all"), update.getBytes(UTF_8))
-                .successful();
+                .requireSuccess();
         for (int node = 0; node < 4; node++) {
             assertThat(
                             text(
@@ -180,19 +180,19 @@ class MapsEndToEndTest {
                 .startsWith("400")
                 .contains("Coterie-TTL");
 
-        post("mixed/map", "{\"enable\":[\"b\"]}").successful();
+        post("mixed/map", "{\"enable\":[\"b\"]}").requireSuccess();
         api.request(
                         "PUT",
                         "/v1/buckets/mixed",
                         Map.of(),
                         "{\"conflict\":\"last-write-wins\"}".getBytes(UTF_8))
-                .successful();
+                .requireSuccess();
         assertThat(text(post("mixed/map", update))).startsWith("409").contains("last-write-wins");
         assertThat(get("mixed/map")).isEqualTo("200 {\"flags\":[\"a\",\"b\"]}");
     }
 
     @Test
-    void aFullMapIsNamedAndCanBeShrunk() {
+    void fullMapRejectsAdditionsButCanBeShrunk() {
         BlockingMapBucket maps = client.with("Coterie-W", "all").maps("full").blocking();
         maps.update(
                 "k",
@@ -212,7 +212,7 @@ class MapsEndToEndTest {
     }
 
     @Test
-    void concurrentIncrementsAllCountAndARepeatedOneCountsOnce() {
+    void concurrentIncrementsAreAllAppliedAndRetriedIncrementIsAppliedOnce() {
         MapBucket maps = client.maps("counts");
         IntStream.range(0, 200)
                 .mapToObj(_ -> maps.update("k", map -> map.increment("n", 1)))
@@ -228,26 +228,26 @@ class MapsEndToEndTest {
                             "n=-50",
                             "--request-id",
                             "once")
-                    .printed();
+                    .assertSuccess();
         }
 
         assertThat(maps.get("k").join().counter("n")).isEqualTo(150);
     }
 
     @Test
-    void aRemovalWithAContextKeepsALaterAddAndAWatchSeesIt() {
+    void removalWithOldContextKeepsReAddedElementAndWatchReportsIt() {
         BlockingMapBucket carts = client.maps("carts").blocking();
         carts.update("ann", cart -> cart.add("items", "tea", "milk").assign("due", Instant.EPOCH));
-        Versioned<MapValue> seen = carts.getVersioned("ann");
+        Versioned<MapValue> earlier = carts.getVersioned("ann");
         carts.update("ann", cart -> cart.add("items", "tea"));
 
-        carts.update("ann", cart -> cart.remove("items", "tea", "milk").seen(seen));
+        carts.update("ann", cart -> cart.remove("items", "tea", "milk").seen(earlier));
 
-        Versioned<MapValue> now = carts.watch(seen);
-        assertThat(now.value().orElseThrow().set("items")).containsExactly("tea");
+        Versioned<MapValue> current = carts.watch(earlier);
+        assertThat(current.value().orElseThrow().set("items")).containsExactly("tea");
         assertThat(carts.get("ann").register("due", Instant.class)).contains(Instant.EPOCH);
         assertThat(carts.keys("")).containsExactly("ann");
-        carts.delete(now);
+        carts.delete(current);
         assertThat(carts.get("ann")).isEqualTo(MapValue.EMPTY);
     }
 
@@ -269,7 +269,7 @@ class MapsEndToEndTest {
     }
 
     @Test
-    void anExportReplacesMapsAndPlainValuesAndIsThenUnchanged() throws IOException {
+    void importReplacesMapsAndPlainValuesAndIsIdempotent() throws IOException {
         cluster.run(
                         0,
                         "update",
@@ -283,7 +283,7 @@ class MapsEndToEndTest {
                         "title=Home",
                         "--enable",
                         "public")
-                .printed();
+                .assertSuccess();
         for (int i = 0; i < 3; i++) {
             cluster.run(
                             i,
@@ -294,16 +294,16 @@ class MapsEndToEndTest {
                             "n=" + Long.MIN_VALUE,
                             "--assign",
                             "r=[1.10, \"\uD83D\uDE00\"]")
-                    .printed();
+                    .assertSuccess();
         }
-        cluster.run(0, "put", "from", "c", "plain").printed();
-        post("to/a", "{\"increment\":{\"visits\":7,\"other\":1}}").successful();
-        cluster.run(0, "put", "to", "b", "plain").printed();
-        post("to/c", "{\"enable\":[\"f\"]}").successful();
+        cluster.run(0, "put", "from", "c", "plain").assertSuccess();
+        post("to/a", "{\"increment\":{\"visits\":7,\"other\":1}}").requireSuccess();
+        cluster.run(0, "put", "to", "b", "plain").assertSuccess();
+        post("to/c", "{\"enable\":[\"f\"]}").requireSuccess();
         Path file =
                 Files.writeString(
                         directory.resolve("maps.ndjson"),
-                        cluster.run(0, "export", "from").printed());
+                        cluster.run(0, "export", "from").assertSuccess());
 
         assertThat(cluster.run(1, "import", "to", file).err()).contains("3 stored");
 
@@ -314,14 +314,14 @@ class MapsEndToEndTest {
     }
 
     @Test
-    void aRejectedImportKeepsTheValueOfTheOtherType() throws IOException {
-        post("source/k", "{\"add\":{\"tags\":[\"short\"]}}").successful();
-        String line = cluster.run(0, "export", "source").printed();
+    void rejectedImportOfMapKeepsExistingPlainValue() throws IOException {
+        post("source/k", "{\"add\":{\"tags\":[\"short\"]}}").requireSuccess();
+        String line = cluster.run(0, "export", "source").assertSuccess();
         Path file =
                 Files.writeString(
                         directory.resolve("rejected.ndjson"),
                         line.replace("short", "x".repeat(1_025)));
-        cluster.run(0, "put", "kept", "k", "plain").printed();
+        cluster.run(0, "put", "kept", "k", "plain").assertSuccess();
 
         assertThat(cluster.run(0, "import", "kept", file).err()).contains("bad-request");
 
@@ -329,7 +329,7 @@ class MapsEndToEndTest {
     }
 
     @Test
-    void theCommandNamesBadOptions() {
+    void updateCommandReportsInvalidOptions() {
         assertThat(cluster.run(0, "update", "b", "k").err()).contains("nothing to update");
         assertThat(cluster.run(0, "update", "b", "k", "--add", "tags").err())
                 .contains("--add 'tags'");
@@ -339,29 +339,30 @@ class MapsEndToEndTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{\"ttl\":\"30d\"}", "{\"conflict\":\"last-write-wins\"}"})
-    void aMapIsImportedWhateverPropertiesItsBucketGotLater(String properties) throws IOException {
+    void mapIsImportedAfterBucketGetsTtlOrLastWriteWins(String properties) throws IOException {
         String bucket = "later" + properties.length();
-        post(bucket + "/k", "{\"increment\":{\"n\":5}}").successful();
+        post(bucket + "/k", "{\"increment\":{\"n\":5}}").requireSuccess();
         api.request("PUT", "/v1/buckets/" + bucket, Map.of(), properties.getBytes(UTF_8))
-                .successful();
+                .requireSuccess();
         Path file =
                 Files.writeString(
-                        directory.resolve(bucket), cluster.run(0, "export", bucket).printed());
-        cluster.run(0, "delete", bucket, "k").printed();
+                        directory.resolve(bucket),
+                        cluster.run(0, "export", bucket).assertSuccess());
+        cluster.run(0, "delete", bucket, "k").assertSuccess();
 
         for (int run = 0; run < 3; run++) {
-            cluster.run(0, "import", bucket, file).printed();
-            cluster.run(0, "update", bucket, "k", "--increment=n=1", "--force").printed();
+            cluster.run(0, "import", bucket, file).assertSuccess();
+            cluster.run(0, "update", bucket, "k", "--increment=n=1", "--force").assertSuccess();
             assertThat(get(bucket + "/k")).isEqualTo("200 {\"counters\":{\"n\":6}}");
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"10", "27670116110564327424"})
-    void importsThatHaveAllReadAnAbsentKeyCountOnce(String total) {
+    void concurrentImportsOfAbsentKeyApplyCountersOnce(String total) {
         String json = "{\"counters\":{\"n\":" + total + "}}";
-        ObjectLine.Restored map =
-                new ObjectLine.Restored(MapDocument.CONTENT_TYPE, json.getBytes(UTF_8), "", "");
+        ExportLine.ImportValue map =
+                new ExportLine.ImportValue(MapDocument.CONTENT_TYPE, json.getBytes(UTF_8), "", "");
         for (int key = 0; key < 5; key++) {
             String path = "/v1/kv/overlap/" + total + key;
             IntStream.range(0, 4)

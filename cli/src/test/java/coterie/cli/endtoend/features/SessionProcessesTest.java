@@ -37,7 +37,7 @@ class SessionProcessesTest {
                     "Content-Type",
                     "application/json",
                     "Accept",
-                    ApiClient.OBJECT_DOCUMENT);
+                    ApiClient.OBJECT_DOCUMENT_TYPE);
 
     @TempDir private Path directory;
 
@@ -45,30 +45,30 @@ class SessionProcessesTest {
     private final SplittableRandom random = new SplittableRandom(23);
 
     @Test
-    void noneGoesBackThroughCutsKillsAndChangesOfN() {
+    void sessionsNeverReadOlderValuesUnderPartitionsKillsAndChangesOfN() {
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, NODES, "--hints.enabled", "false").startAll()) {
 
-            setN(cluster, 3);
-            wander(cluster);
-            cluster.cutAfter(3);
-            wander(cluster);
-            setN(cluster, 5);
+            setReplicaCount(cluster, 3);
+            runRandomRequests(cluster);
+            cluster.isolateFirstNodes(3);
+            runRandomRequests(cluster);
+            setReplicaCount(cluster, 5);
             cluster.heal();
-            cluster.cutAfter(2);
-            wander(cluster);
+            cluster.isolateFirstNodes(2);
+            runRandomRequests(cluster);
             cluster.heal();
             cluster.kill(2);
-            setN(cluster, 2);
-            wander(cluster);
+            setReplicaCount(cluster, 2);
+            runRandomRequests(cluster);
             cluster.start(2);
             cluster.kill(3);
-            wander(cluster);
+            runRandomRequests(cluster);
         }
     }
 
     /** The bucket's own R and W promise nothing. */
-    private static void setN(PartitionableCluster cluster, int n) {
+    private static void setReplicaCount(PartitionableCluster cluster, int n) {
         byte[] body = ("{\"n\":" + n + ",\"r\":1,\"w\":1}").getBytes(UTF_8);
         PartitionableCluster.await(
                 "n is " + n,
@@ -77,8 +77,8 @@ class SessionProcessesTest {
                                 == 200);
     }
 
-    private void wander(PartitionableCluster cluster) {
-        int enough = history.judged() + 3 * KEYS;
+    private void runRandomRequests(PartitionableCluster cluster) {
+        int targetReads = history.checkedReads() + 3 * KEYS;
         PartitionableCluster.await(
                 "enough reads were served",
                 () -> {
@@ -88,7 +88,7 @@ class SessionProcessesTest {
                             request(cluster.client(node), random.nextInt(KEYS));
                         }
                     }
-                    return history.judged() >= enough;
+                    return history.checkedReads() >= targetReads;
                 });
         assertThat(history.violations()).isEmpty();
     }
@@ -96,12 +96,12 @@ class SessionProcessesTest {
     private void request(ApiClient node, int key) {
         String target = "/v1/kv/b/k" + key;
         if (random.nextInt(4) > 0) {
-            ApiClient.ApiResponse answer = node.request("GET", target, HEADERS, null);
-            if (answer.status() < 400 || answer.status() == 404) {
-                history.read(
+            ApiClient.ApiResponse response = node.request("GET", target, HEADERS, null);
+            if (response.status() < 400 || response.status() == 404) {
+                history.checkRead(
                         random.nextInt(SESSIONS),
                         key,
-                        ResponseJson.parse(answer.body()).findValues("json").stream()
+                        ResponseJson.parse(response.body()).findValues("json").stream()
                                 .mapToInt(JsonNode::asInt)
                                 .max()
                                 .orElse(0));
@@ -109,10 +109,10 @@ class SessionProcessesTest {
             return;
         }
         boolean isDelete = random.nextInt(5) == 0;
-        SessionHistory.Write write = history.write(key % SESSIONS, key, isDelete);
+        SessionHistory.Write write = history.beginWrite(key % SESSIONS, key, isDelete);
         byte[] value = isDelete ? null : Integer.toString(write.number()).getBytes(UTF_8);
         if (node.request(isDelete ? "DELETE" : "PUT", target, HEADERS, value).status() == 204) {
-            history.acknowledged(key % SESSIONS, write);
+            history.recordAcknowledgement(key % SESSIONS, write);
         }
     }
 }

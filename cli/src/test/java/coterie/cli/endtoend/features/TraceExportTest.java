@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -60,30 +60,36 @@ class TraceExportTest {
 
     /** Sends a request to a new node, and returns its log once that contains the text. */
     private String logAfterARequest(Map<String, String> variables, String expected) {
-        Map<String, String> all = new HashMap<>(variables);
-        all.put("OTEL_EXPORTER_OTLP_ENDPOINT", url);
-        all.put("COTERIE_MISSPELT", "causes a warning");
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("OTEL_EXPORTER_OTLP_ENDPOINT", url);
+        environment.put("COTERIE_MISSPELT", "causes a warning");
         try (NodeUnderTest node =
                 NodeUnderTest.start(
                         directory,
                         List.of(),
-                        all,
+                        environment,
                         "serve",
                         "--id=node-one",
                         "--data=" + directory.resolve("data"),
                         "--http=127.0.0.1:0",
                         "--cluster=node-one=127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst(),
                         "--log.format=json")) {
-            Ended.of("put", "b", "k", "v", "--url", node.line().substring("ready ".length()))
-                    .printed();
-            await("the log has: " + expected, () -> node.errors().contains(expected));
+            CliResult.run(
+                            "put",
+                            "b",
+                            "k",
+                            "v",
+                            "--url",
+                            node.nextLine().substring("ready ".length()))
+                    .assertSuccess();
+            await("the log has: " + expected, () -> node.stderr().contains(expected));
             node.kill();
-            assertThat(node.errors().lines())
+            assertThat(node.stderr().lines())
                     .allSatisfy(line ->
                             assertThat(ResponseJson.parse(line.getBytes(UTF_8)).has("level"))
                                     .isTrue())
                     .anyMatch(line -> line.contains("COTERIE_MISSPELT"));
-            return node.errors();
+            return node.stderr();
         }
     }
 
@@ -114,7 +120,7 @@ class TraceExportTest {
     }
 
     @Test
-    void anUnusableVariableDisablesTracesAndIsNotQuoted() {
+    void invalidVariableDisablesTracesAndItsValueIsNotLogged() {
         assertThat(
                         logAfterARequest(
                                 Map.of("OTEL_EXPORTER_OTLP_HEADERS", "Authorization: s3cret"),

@@ -37,7 +37,7 @@ class NameResolutionTest {
     @AutoClose private NodeUnderTest node;
 
     private void start() throws IOException {
-        peerIsAt("127.0.0.1");
+        setPeerAddress("127.0.0.1");
         node =
                 NodeUnderTest.start(
                         directory,
@@ -51,7 +51,7 @@ class NameResolutionTest {
                         "--cluster=n1=127.0.0.1:" + ports.get(1) + ",n2=n2.test:" + ports.get(2));
     }
 
-    private void peerIsAt(String address) throws IOException {
+    private void setPeerAddress(String address) throws IOException {
         Files.move(
                 Files.writeString(directory.resolve("next"), address + " n2.test\n"),
                 directory.resolve("hosts"),
@@ -61,7 +61,7 @@ class NameResolutionTest {
     @Test
     void aNodeRespondsWhileItsResolverHangs() throws Exception {
         start();
-        ApiClient api = new ApiClient(node.line().replace("ready ", ""));
+        ApiClient api = new ApiClient(node.nextLine().replace("ready ", ""));
         Path pipe = directory.resolve("pipe");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
         Path hosts = Files.move(pipe, directory.resolve("hosts"), ATOMIC_MOVE);
@@ -74,14 +74,14 @@ class NameResolutionTest {
     }
 
     @Test
-    void theNextAttemptGoesToAPeersNewAddress() throws Exception {
+    void reconnectUsesPeersNewAddress() throws Exception {
         try (ServerSocket peer =
                         new ServerSocket(ports.get(2), 1, InetAddress.getLoopbackAddress());
                 ServerSocket moved = new ServerSocket()) {
             moved.bind(new InetSocketAddress("127.0.0.2", ports.get(2)));
             start();
             try (Socket _ = peer.accept()) {
-                peerIsAt("127.0.0.2");
+                setPeerAddress("127.0.0.2");
             }
 
             moved.accept().close();

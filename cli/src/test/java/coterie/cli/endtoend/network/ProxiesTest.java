@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.api.ApiClient;
 import coterie.cli.endtoend.network.ReverseProxy.Setup;
 import coterie.cli.testkit.Browser;
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.Codec;
 import coterie.client.Coterie;
@@ -42,11 +42,13 @@ class ProxiesTest {
 
     @TempDir private static Path directory;
 
-    private static ClusterHere cluster;
+    private static EmbeddedCluster cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new ClusterHere(directory.resolve("data"), 3, new SettingSources()).withOwnId();
+        cluster =
+                new EmbeddedCluster(directory.resolve("data"), 3, new SettingSources())
+                        .awaitClusterId();
         for (int node = 0; node < 3; node++) {
             ApiClient api = cluster.api(node);
             PartitionableCluster.await(
@@ -87,31 +89,31 @@ class ProxiesTest {
     @EnumSource
     void valuesConditionsAndTransactionsPassThrough(Setup setup) throws Exception {
         try (ReverseProxy proxy = proxy(setup)) {
-            String odd = "/v1/kv/" + setup + "/a//b%2F../c+d%20e";
+            String unusualPath = "/v1/kv/" + setup + "/a//b%2F../c+d%20e";
             assertThat(
                             status(
                                     "PUT",
-                                    proxy.url() + odd,
+                                    proxy.url() + unusualPath,
                                     "odd",
                                     "Forwarded: for=192.0.2.1",
                                     "Via: 1.1 edge"))
                     .isEqualTo(204);
-            assertThat(send("GET", cluster.url(0) + odd, "").body()).isEqualTo("odd");
+            assertThat(send("GET", cluster.url(0) + unusualPath, "").body()).isEqualTo("odd");
 
             String key = proxy.url() + "/v1/strong/" + setup + "/k";
             assertThat(status("PUT", key, "x", "If-Match: *")).isEqualTo(412);
             assertThat(status("PUT", key, "x".repeat(4_000))).isEqualTo(204);
             HttpResponse<String> read = send("GET", key, "", "Accept-Encoding: gzip");
-            String tag = read.headers().firstValue("ETag").orElseThrow();
+            String etag = read.headers().firstValue("ETag").orElseThrow();
             String version = read.headers().firstValue("Coterie-Version").orElseThrow();
-            assertThat(tag)
+            assertThat(etag)
                     .isEqualTo(
                             (setup == Setup.DOCUMENTED_HAPROXY ? "\"" : "W/\"") + version + "\"");
             Coterie client = Coterie.of(proxy.url()).with("Accept-Encoding", "gzip");
             assertThat(client.strongBucket(setup.name(), Codec.BYTES).get("k").join().version())
                     .isEqualTo(version);
-            assertThat(status("PUT", key, "y", "If-Match: " + tag)).isEqualTo(204);
-            assertThat(status("PUT", key, "z", "If-Match: " + tag)).isEqualTo(412);
+            assertThat(status("PUT", key, "y", "If-Match: " + etag)).isEqualTo(204);
+            assertThat(status("PUT", key, "z", "If-Match: " + etag)).isEqualTo(412);
             assertThat(status("PUT", key, "z", "If-Match: *")).isEqualTo(204);
             for (int attempt = 0; attempt < 3; attempt++) {
                 assertThat(status("DELETE", key, "", "If-Match: *", "Coterie-Request-Id: once"))
@@ -122,14 +124,18 @@ class ProxiesTest {
             String transaction = "{\"keys\":[{\"bucket\":\"b\",\"key\":\"t\",\"text\":\"x\"}]}";
             assertThat(status("PUT", proxy.url() + "/v1/transactions/" + setup, transaction))
                     .isEqualTo(200);
-            Ended.of("backup", directory.resolve(setup + ".zip").toString(), "--url", proxy.url())
-                    .printed();
+            CliResult.run(
+                            "backup",
+                            directory.resolve(setup + ".zip").toString(),
+                            "--url",
+                            proxy.url())
+                    .assertSuccess();
         }
     }
 
     @ParameterizedTest
     @EnumSource(names = {"DOCUMENTED_NGINX", "DOCUMENTED_HAPROXY"})
-    void theDocumentedBuffersHoldTheLongestContext(Setup setup) throws Exception {
+    void documentedProxySettingsAllowLargestContextHeaderAndValue(Setup setup) throws Exception {
         try (ReverseProxy proxy = proxy(setup)) {
             String context = "Coterie-Context: " + "A".repeat(24_576);
             assertThat(send("GET", proxy.url() + "/v1/kv/b/k", "", context).body())
@@ -143,11 +149,14 @@ class ProxiesTest {
     @CsvSource({"USUAL_NGINX, 412", "DOCUMENTED_NGINX, 204", "DOCUMENTED_HAPROXY, 502"})
     void aStoredWriteWhoseResponseIsLostNeverGets412WithTheDocumentedSettings(
             Setup setup, int status) throws Exception {
-        try (ServerSocket lossy = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-            FutureTask<Boolean> lost = new FutureTask<>(() -> loseResponseToPut(lossy));
+        try (ServerSocket lossyRelay = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            FutureTask<Boolean> lost = new FutureTask<>(() -> dropResponseToPut(lossyRelay));
             Thread.startVirtualThread(lost);
             List<String> urls =
-                    List.of("127.0.0.1:" + lossy.getLocalPort(), cluster.url(1), cluster.url(2));
+                    List.of(
+                            "127.0.0.1:" + lossyRelay.getLocalPort(),
+                            cluster.url(1),
+                            cluster.url(2));
             try (ReverseProxy proxy = new ReverseProxy(setup, directory, urls)) {
                 String key = "/v1/strong/resent/" + setup;
 
@@ -161,9 +170,9 @@ class ProxiesTest {
     }
 
     /** Relays health checks, and closes the connection once a node has responded to a PUT. */
-    private static boolean loseResponseToPut(ServerSocket lossy) throws IOException {
+    private static boolean dropResponseToPut(ServerSocket lossyRelay) throws IOException {
         while (true) {
-            try (Socket proxy = lossy.accept();
+            try (Socket proxy = lossyRelay.accept();
                     Socket node =
                             new Socket(
                                     InetAddress.getLoopbackAddress(),
@@ -185,14 +194,14 @@ class ProxiesTest {
 
     /** Browsers send no Fetch metadata to a name like {@code kv.test} over plain HTTP. */
     @Test
-    void overPlainHttpTheConsoleWorksAndNoOtherOriginRunsAValue() throws Exception {
+    void consoleWorksOverPlainHttpAndOtherOriginsCannotLoadValuesAsScripts() throws Exception {
         send("PUT", cluster.url(0) + "/v1/strong/accounts/ada", "1".repeat(100));
         send(
                 "PUT",
                 cluster.url(0) + "/v1/kv/scripts/s",
                 "document.title = 'ran'",
                 "Content-Type: text/javascript");
-        try (ReverseProxy proxy = proxy(Setup.USUAL_NGINX);
+        try (ReverseProxy proxy = proxy(Setup.TYPICAL_NGINX);
                 Browser browser = new Browser()) {
             String url = proxy.url().replace("127.0.0.1", "kv.test");
             browser.open(url + "/#keys");
@@ -200,7 +209,7 @@ class ProxiesTest {
             browser.press("ada");
             browser.type("New value", "90");
             browser.press("Write");
-            browser.sees("Written");
+            browser.awaitText("Written");
             assertThat(send("GET", cluster.url(0) + "/v1/strong/accounts/ada", "").body())
                     .isEqualTo("90");
 
@@ -211,9 +220,9 @@ class ProxiesTest {
                     return new Promise((end) => (script.onload = script.onerror = (event) => end(event.type)));
                     """;
             browser.open(url + "/health/live");
-            assertThat(browser.run(load, url + "/v1/kv/scripts/s")).isEqualTo("load");
+            assertThat(browser.runScript(load, url + "/v1/kv/scripts/s")).isEqualTo("load");
             browser.open(url.replace("kv.test", "other.test") + "/health/live");
-            assertThat(browser.run(load, url + "/v1/kv/scripts/s")).isEqualTo("error");
+            assertThat(browser.runScript(load, url + "/v1/kv/scripts/s")).isEqualTo("error");
         }
     }
 }

@@ -18,19 +18,19 @@ final class ReverseProxy implements AutoCloseable {
 
     /** How the proxy is configured. */
     enum Setup {
-        USUAL_NGINX,
-        USUAL_HAPROXY,
+        TYPICAL_NGINX,
+        TYPICAL_HAPROXY,
         DOCUMENTED_NGINX,
         DOCUMENTED_HAPROXY
     }
 
-    private static final String USUAL_NGINX =
+    private static final String TYPICAL_NGINX =
             """
             upstream coterie_nodes { server 10.0.0.1:8101; server 10.0.0.2:8101; server 10.0.0.3:8101; }
             server { listen 8100; location / { proxy_pass http://coterie_nodes; } }
             """;
 
-    private static final String USUAL_HAPROXY =
+    private static final String TYPICAL_HAPROXY =
             """
             listen coterie
                 bind :8100
@@ -63,10 +63,10 @@ final class ReverseProxy implements AutoCloseable {
         Path directory = Files.createTempDirectory(parent, "proxy");
         String text =
                 switch (setup) {
-                    case USUAL_NGINX -> NGINX_MAIN.formatted(USUAL_NGINX);
-                    case USUAL_HAPROXY -> USUAL_HAPROXY;
-                    case DOCUMENTED_NGINX -> NGINX_MAIN.formatted(documented("nginx"));
-                    case DOCUMENTED_HAPROXY -> documented("haproxy");
+                    case TYPICAL_NGINX -> NGINX_MAIN.formatted(TYPICAL_NGINX);
+                    case TYPICAL_HAPROXY -> TYPICAL_HAPROXY;
+                    case DOCUMENTED_NGINX -> NGINX_MAIN.formatted(documentedConfig("nginx"));
+                    case DOCUMENTED_HAPROXY -> documentedConfig("haproxy");
                 };
         for (int i = 0; i < 3; i++) {
             text = text.replace("10.0.0." + (i + 1) + ":8101", urls.get(i).replace("http://", ""));
@@ -78,16 +78,16 @@ final class ReverseProxy implements AutoCloseable {
                 .contains("127.0.0.1:" + port);
         String file = Files.writeString(directory.resolve("proxy.conf"), text).toString();
         List<String> command =
-                setup == Setup.USUAL_NGINX || setup == Setup.DOCUMENTED_NGINX
+                setup == Setup.TYPICAL_NGINX || setup == Setup.DOCUMENTED_NGINX
                         ? List.of(
-                                Browser.onPath("nginx").getPath(),
+                                Browser.findOnPath("nginx").getPath(),
                                 "-e",
                                 "stderr",
                                 "-p",
                                 directory.toString(),
                                 "-c",
                                 file)
-                        : List.of(Browser.onPath("haproxy").getPath(), "-db", "-f", file);
+                        : List.of(Browser.findOnPath("haproxy").getPath(), "-db", "-f", file);
         Path log = directory.resolve("log");
         process =
                 new ProcessBuilder(command)
@@ -98,7 +98,7 @@ final class ReverseProxy implements AutoCloseable {
         assertThat(process.isAlive()).as(Files.readString(log)).isTrue();
     }
 
-    private static String documented(String language) throws IOException {
+    private static String documentedConfig(String language) throws IOException {
         Path root = Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
         return Files.readString(root.resolve("docs/proxies.md"))
                 .replaceFirst("(?s).*?```" + language + "\n(.*?)```.*", "$1");

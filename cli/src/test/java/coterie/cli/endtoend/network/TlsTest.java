@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.monitor.Scrape;
-import coterie.cli.testkit.ClusterHere;
-import coterie.cli.testkit.Ended;
+import coterie.cli.monitor.MetricsScrape;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.client.Codec;
 import coterie.client.Coterie;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
-import coterie.replication.transport.Authority;
 import coterie.replication.transport.PeerAuthenticator;
+import coterie.replication.transport.TestCertificateAuthority;
 import coterie.ring.NodeId;
 import coterie.security.CertificateReloader;
 import coterie.security.Certificates;
@@ -46,11 +46,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class TlsTest {
 
-    private static final String HELD_BYTES = "coterie_http_held_bytes";
+    private static final String BUFFERED_BYTES_METRIC = "coterie_http_held_bytes";
 
     @TempDir private Path directory;
-    private final Authority nodes = Authority.named("nodes");
-    private final Authority clients = Authority.named("clients");
+    private final TestCertificateAuthority nodeCa = TestCertificateAuthority.named("nodes");
+    private final TestCertificateAuthority clientCa = TestCertificateAuthority.named("clients");
 
     TlsTest() throws Exception {}
 
@@ -58,15 +58,15 @@ class TlsTest {
         return directory.resolve(name).toString();
     }
 
-    private void write(String name, X509Bundle bundle) throws IOException {
+    private void writeCertificateAndKey(String name, X509Bundle bundle) throws IOException {
         Files.writeString(directory.resolve(name + ".pem"), bundle.getCertificatePathPEM());
         Files.writeString(directory.resolve(name + ".key"), bundle.getPrivateKeyPEM());
     }
 
     private SettingSources settings() throws Exception {
-        write("ca", nodes.own());
-        write("clients", clients.own());
-        write("node", nodes.sign("n1", "n2", "n3"));
+        writeCertificateAndKey("ca", nodeCa.root());
+        writeCertificateAndKey("clients", clientCa.root());
+        writeCertificateAndKey("node", nodeCa.issueCertificate("n1", "n2", "n3"));
         return new SettingSources()
                 .flag(Setting.TLS_CERT, file("node.pem"))
                 .flag(Setting.TLS_KEY, file("node.key"))
@@ -74,16 +74,16 @@ class TlsTest {
                 .flag(Setting.TLS_CLIENT_CA, file("clients.pem"));
     }
 
-    private SSLContext trusting() throws Exception {
+    private SSLContext clientContext() throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, nodes.own().toTrustManagerFactory().getTrustManagers(), null);
+        context.init(null, nodeCa.root().toTrustManagerFactory().getTrustManagers(), null);
         return context;
     }
 
-    private Certificate shown(String url, String protocol) {
+    private Certificate serverCertificate(String url, String protocol) {
         try (SSLSocket socket =
                 (SSLSocket)
-                        trusting()
+                        clientContext()
                                 .getSocketFactory()
                                 .createSocket("127.0.0.1", URI.create(url).getPort())) {
             socket.setEnabledProtocols(new String[] {protocol});
@@ -95,13 +95,13 @@ class TlsTest {
     }
 
     @Test
-    void tokensAndCertificatesHaveTheirRolesOnAllNodesAlsoAfterARenewalAndARestart()
-            throws Exception {
-        try (ClusterHere cluster = new ClusterHere(directory, 3, settings())) {
+    void tokenAndCertificateRolesApplyOnAllNodesAfterRenewalAndRestart() throws Exception {
+        try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, settings())) {
             String ca = "--ca=" + file("ca.pem");
             assertThat(cluster.run(0, "status").err())
                     .contains("unreachable", "not issued by a trusted CA", "--ca");
-            String token = cluster.run(0, "token", "create", "root", "--role=admin", ca).printed();
+            String token =
+                    cluster.run(0, "token", "create", "root", "--role=admin", ca).assertSuccess();
             String root = "--token-file=" + Files.writeString(directory.resolve("token"), token);
             cluster.run(
                             0,
@@ -112,15 +112,17 @@ class TlsTest {
                             "--role=write:carts",
                             ca,
                             root)
-                    .printed();
-            X509Bundle renewed = nodes.sign("n3", "n2", "n1");
-            write("node", renewed);
+                    .assertSuccess();
+            X509Bundle renewed = nodeCa.issueCertificate("n3", "n2", "n1");
+            writeCertificateAndKey("node", renewed);
             await(
                     "the new certificate is shown",
-                    () -> shown(cluster.url(1), "TLSv1.3").equals(renewed.getCertificate()));
+                    () ->
+                            serverCertificate(cluster.url(1), "TLSv1.3")
+                                    .equals(renewed.getCertificate()));
             cluster.kill(2);
             cluster.start(2);
-            Function<String, Ended> put =
+            Function<String, CliResult> put =
                     bucket ->
                             cluster.run(
                                     1,
@@ -134,17 +136,18 @@ class TlsTest {
                                     "--cert-key",
                                     file("own.key"));
 
-            write("own", clients.sign("root"));
+            writeCertificateAndKey("own", clientCa.issueCertificate("root"));
             assertThat(put.apply("carts").err())
                     .as("a token's name")
                     .contains("'root' has no role");
-            write("own", Authority.named("clients").sign("shop"));
+            writeCertificateAndKey(
+                    "own", TestCertificateAuthority.named("clients").issueCertificate("shop"));
             assertThat(put.apply("carts").status()).as("another authority").isEqualTo(1);
-            write("own", clients.sign("shop"));
-            put.apply("carts").printed();
+            writeCertificateAndKey("own", clientCa.issueCertificate("shop"));
+            put.apply("carts").assertSuccess();
             assertThat(put.apply("bank").err()).startsWith("forbidden");
             assertThat(cluster.run(2, "status", ca).err()).startsWith("unauthorized");
-            assertThat(cluster.run(2, "token", "list", ca, root).printed())
+            assertThat(cluster.run(2, "token", "list", ca, root).assertSuccess())
                     .contains("shop  certificate  write:carts");
             Coterie client =
                     Coterie.builder(cluster.url(2))
@@ -153,17 +156,17 @@ class TlsTest {
                             .build();
             assertThat(client.bucket("carts", Codec.TEXT, String::concat).get("k").join().value())
                     .contains("v");
-            assertThatThrownBy(() -> shown(cluster.url(1), "TLSv1.2"))
+            assertThatThrownBy(() -> serverCertificate(cluster.url(1), "TLSv1.2"))
                     .hasMessageContaining("protocol_version");
             assertSpeaksHttp2(cluster.url(1), token.strip());
 
-            cluster.run(2, "token", "revoke", "shop", ca, root).printed();
+            cluster.run(2, "token", "revoke", "shop", ca, root).assertSuccess();
             await("n2 has heard of it", () -> put.apply("carts").err().startsWith("unauthorized"));
         }
     }
 
     private void assertSpeaksHttp2(String url, String token) throws Exception {
-        try (HttpClient http = HttpClient.newBuilder().sslContext(trusting()).build()) {
+        try (HttpClient http = HttpClient.newBuilder().sslContext(clientContext()).build()) {
             HttpRequest.Builder request =
                     HttpRequest.newBuilder(URI.create(url + "/v1/kv/b/large"))
                             .timeout(Duration.ofSeconds(30))
@@ -187,7 +190,7 @@ class TlsTest {
         }
     }
 
-    private void awaitMetric(ClusterHere cluster, String name, DoublePredicate isRight)
+    private void awaitMetric(EmbeddedCluster cluster, String name, DoublePredicate condition)
             throws Exception {
         ApiClient client =
                 new ApiClient(
@@ -197,31 +200,32 @@ class TlsTest {
         await(
                 name + " is right",
                 () ->
-                        isRight.test(
-                                Scrape.of(new String(client.get("/metrics").body(), UTF_8))
+                        condition.test(
+                                MetricsScrape.of(new String(client.get("/metrics").body(), UTF_8))
                                         .sum(name, "")));
     }
 
     @Test
-    void anUnfinishedHandshakeCountsAsAHead() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(directory, 1, settings());
+    void incompleteHandshakeCountsAsBufferedHeaderBytes() throws Exception {
+        try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 1, settings());
                 Socket slow =
                         new Socket(
                                 InetAddress.getLoopbackAddress(),
                                 URI.create(cluster.url(0)).getPort())) {
-            slow.getOutputStream().write(Crowd.unfinishedRecord());
+            slow.getOutputStream().write(HostileClients.incompleteTlsRecord());
 
-            awaitMetric(cluster, HELD_BYTES, value -> value > 16_000);
+            awaitMetric(cluster, BUFFERED_BYTES_METRIC, value -> value > 16_000);
             slow.shutdownOutput();
-            awaitMetric(cluster, HELD_BYTES, value -> value == 0);
+            awaitMetric(cluster, BUFFERED_BYTES_METRIC, value -> value == 0);
         }
     }
 
     @Test
-    void anUnfinishedHeadOfHttp2IsCutOffAndAFinishedOneHoldsNothing() throws Exception {
-        try (ClusterHere cluster =
-                        new ClusterHere(directory, 1, settings().flag(Setting.SLOW_TIMEOUT, "2s"));
-                HttpClient http = HttpClient.newBuilder().sslContext(trusting()).build();
+    void incompleteHttp2HeadersTimeOutAndCompleteOnesReleaseTheirBytes() throws Exception {
+        try (EmbeddedCluster cluster =
+                        new EmbeddedCluster(
+                                directory, 1, settings().flag(Setting.SLOW_TIMEOUT, "2s"));
+                HttpClient http = HttpClient.newBuilder().sslContext(clientContext()).build();
                 Socket slow =
                         new Socket(
                                 InetAddress.getLoopbackAddress(),
@@ -235,51 +239,59 @@ class TlsTest {
             assertThat(http.send(large, HttpResponse.BodyHandlers.discarding()).statusCode())
                     .isEqualTo(204);
 
-            Crowd.secured(trusting(), "h2", Crowd.unfinishedHead()).begin(slow);
+            HostileClients.sendsOverTls(
+                            clientContext(), "h2", HostileClients.incompleteHttp2Headers())
+                    .onConnect(slow);
 
             awaitMetric(cluster, "coterie_http_cut_off_total", value -> value == 1);
-            awaitMetric(cluster, HELD_BYTES, value -> value == 0);
+            awaitMetric(cluster, BUFFERED_BYTES_METRIC, value -> value == 0);
         }
     }
 
     @Test
-    void theOlderVersionMayBeAllowedAndPlainTextNever() throws Exception {
-        try (ClusterHere cluster =
-                new ClusterHere(directory, 1, settings().flag(Setting.TLS_MIN_VERSION, "1.2"))) {
-            assertThat(Ended.of("status", "--url", cluster.url(0).replace("https", "http")).err())
+    void tls12CanBeEnabledButPlainTextIsRejected() throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(
+                        directory, 1, settings().flag(Setting.TLS_MIN_VERSION, "1.2"))) {
+            assertThat(
+                            CliResult.run(
+                                            "status",
+                                            "--url",
+                                            cluster.url(0).replace("https", "http"))
+                                    .err())
                     .startsWith("unreachable");
-            assertThat(shown(cluster.url(0), "TLSv1.2"))
-                    .isEqualTo(shown(cluster.url(0), "TLSv1.3"));
+            assertThat(serverCertificate(cluster.url(0), "TLSv1.2"))
+                    .isEqualTo(serverCertificate(cluster.url(0), "TLSv1.3"));
         }
     }
 
     @Test
-    void filesThatDoNotFitAreRejectedAtTheStartAndPassedOverLater() throws Exception {
+    void mismatchedCertificateFilesFailAtStartupAndAreIgnoredOnReload() throws Exception {
         Certificates.Source source =
                 Objects.requireNonNull(Settings.from(settings()).security().tls());
         NodeId n1 = new NodeId("n1");
-        CertificateReloader renewal = new CertificateReloader(source, n1);
-        PeerAuthenticator.Tls before = renewal.forPeers();
+        CertificateReloader reloader = new CertificateReloader(source, n1);
+        PeerAuthenticator.Tls before = reloader.forPeers();
         Consumer<String> assertRejected =
-                why -> {
-                    assertThat(renewal.renew()).isFalse();
+                reason -> {
+                    assertThat(reloader.reload()).isFalse();
                     assertThatThrownBy(() -> Certificates.read(source, n1))
-                            .hasMessageContaining(why);
+                            .hasMessageContaining(reason);
                 };
 
-        Files.writeString(source.key(), nodes.sign("n1").getPrivateKeyPEM());
+        Files.writeString(source.key(), nodeCa.issueCertificate("n1").getPrivateKeyPEM());
         assertRejected.accept("not the key");
-        write("node", nodes.sign("n9"));
+        writeCertificateAndKey("node", nodeCa.issueCertificate("n9"));
         assertRejected.accept("must have n1");
-        write("node", clients.sign("n1"));
+        writeCertificateAndKey("node", clientCa.issueCertificate("n1"));
         assertRejected.accept("signed by");
-        write("node", nodes.sign("n1"));
-        write("clients", nodes.own());
+        writeCertificateAndKey("node", nodeCa.issueCertificate("n1"));
+        writeCertificateAndKey("clients", nodeCa.root());
         assertRejected.accept("could join");
-        assertThat(renewal.forPeers()).isSameAs(before);
+        assertThat(reloader.forPeers()).isSameAs(before);
 
-        write("clients", clients.own());
-        assertThat(renewal.renew()).isTrue();
-        assertThat(renewal.forPeers()).isNotSameAs(before);
+        writeCertificateAndKey("clients", clientCa.root());
+        assertThat(reloader.reload()).isTrue();
+        assertThat(reloader.forPeers()).isNotSameAs(before);
     }
 }

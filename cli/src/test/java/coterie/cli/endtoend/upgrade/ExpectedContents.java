@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class ExpectedContents {
 
     /** The file has digests of JSON in this form: ASCII only, and a space after each separator. */
-    private static final ObjectWriter DIGESTED_FORM =
+    private static final ObjectWriter CANONICAL_JSON_WRITER =
             JsonMapper.builder()
                     .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
                     .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
@@ -36,7 +36,7 @@ final class ExpectedContents {
                     .writer(new SpacedPrinter());
 
     private static final Map<String, String> ALL_SIBLINGS =
-            Map.of("Accept", ApiClient.OBJECT_DOCUMENT, "Coterie-R", "all");
+            Map.of("Accept", ApiClient.OBJECT_DOCUMENT_TYPE, "Coterie-R", "all");
 
     private final JsonNode expected;
     private final List<ApiClient> nodes;
@@ -72,7 +72,7 @@ final class ExpectedContents {
     /** What clients of the release may still hold: ETags, access and fencing tokens, a context. */
     void assertVersionsTokensAndLocks() throws Exception {
         for (Map.Entry<String, JsonNode> key : expected.required("versions").properties()) {
-            assertThat(send("GET", key.getKey(), Map.of(), null).tag())
+            assertThat(send("GET", key.getKey(), Map.of(), null).etag())
                     .as(key.getKey())
                     .isEqualTo(key.getValue().asText());
         }
@@ -86,7 +86,7 @@ final class ExpectedContents {
         assertThat(send("PUT", "/v1/strong/bank/guarded", stale, "0").status()).isEqualTo(412);
         ApiClient.ApiResponse lock =
                 send("POST", "/v1/locks/audit", Map.of(), "{\"owner\":\"c\",\"wait\":\"5s\"}");
-        assertThat(ResponseJson.parse(lock.successful().body()).path("token").asLong())
+        assertThat(ResponseJson.parse(lock.requireSuccess().body()).path("token").asLong())
                 .isGreaterThan(2);
 
         Map<String, String> context =
@@ -99,7 +99,8 @@ final class ExpectedContents {
     private List<String> digests(String path) throws IOException, NoSuchAlgorithmException {
         boolean isStrong = path.startsWith("/v1/strong/");
         ApiClient.ApiResponse response =
-                send("GET", path, isStrong ? Map.of() : ALL_SIBLINGS, null).successfulOrAbsent();
+                send("GET", path, isStrong ? Map.of() : ALL_SIBLINGS, null)
+                        .requireSuccessOrNotFound();
         if (response.status() == 404) {
             return List.of();
         }
@@ -113,7 +114,7 @@ final class ExpectedContents {
                         Stream.of("contentType", "json", "text", "base64")
                                 .map(sibling::get)
                                 .toList();
-                digests.add(digest(DIGESTED_FORM.writeValueAsBytes(fields)));
+                digests.add(digest(CANONICAL_JSON_WRITER.writeValueAsBytes(fields)));
             }
         }
         return digests;

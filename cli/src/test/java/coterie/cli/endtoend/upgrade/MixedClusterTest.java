@@ -9,11 +9,11 @@ import static org.assertj.core.api.Assertions.linesOf;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.endtoend.features.FeedEndToEndTest;
-import coterie.cli.testkit.Ended;
-import coterie.cli.testkit.Load;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.cli.testkit.TestTables;
+import coterie.cli.testkit.VerifyLoad;
 import coterie.client.Coterie;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.verify.Canary;
@@ -52,57 +52,59 @@ class MixedClusterTest {
 
     @Test
     void version010IsUpgradedNodeByNodeAndCanBeRolledBackUntilTheUpgradeIsFinal() throws Exception {
-        String released = ReleasedBuild.classPath("0.1.0", "benchmarks/target/launcher/lib");
+        String releasedClassPath =
+                ReleasedBuild.classPath("0.1.0", "benchmarks/target/launcher/lib");
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
-            cluster.runs(0, released);
-            cluster.runs(1, released);
-            cluster.tells(2, "--upgrade.hold");
+            cluster.setClassPath(0, releasedClassPath);
+            cluster.setClassPath(1, releasedClassPath);
+            cluster.setFlags(2, "--upgrade.hold");
             cluster.startAll();
-            try (Load load = load(cluster, false)) {
+            try (VerifyLoad load = startLoad(cluster, false)) {
                 writeThroughAll(cluster, "together", 0, 1, 2);
-                assertNothingNewIsOn(cluster);
-                assertAllIsReadFromAll(cluster, 0, 1, 2);
-                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                assertNewFeaturesAreDisabled(cluster);
+                assertAllKeysReadableAt(cluster, 0, 1, 2);
+                assertThat(cluster.join(3, 0).nextLine()).startsWith("ready ");
                 await("n4 is active", () -> activeMembers(cluster, 2) == 4);
                 writeThroughAll(cluster, "joined", 0, 1, 2, 3);
 
                 restart(cluster, load, 0, null);
                 restart(cluster, load, 1, null);
-                assertNothingNewIsOn(cluster);
-                restart(cluster, load, 1, released);
-                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                assertNewFeaturesAreDisabled(cluster);
+                restart(cluster, load, 1, releasedClassPath);
+                assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
 
-                cluster.tells(2);
+                cluster.setFlags(2);
                 restart(cluster, load, 2, null);
-                assertNothingNewIsOn(cluster);
+                assertNewFeaturesAreDisabled(cluster);
                 restart(cluster, load, 1, null);
                 await(
                         "there are strong keys",
                         () -> cluster.client(1).get("/v1/strong/b/k").status() == 404);
-                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
-                System.out.println(load.assertGood());
+                assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
+                System.out.println(load.stopAndAssertPassed());
             }
-            assertLockedOut(cluster, released, "newer than this program");
+            assertOldVersionCannotStart(cluster, releasedClassPath, "newer than this program");
         }
     }
 
     /** The load includes strong keys, which 0.2.0 has. */
     @Test
     void version020IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
-        String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
+        String releasedClassPath =
+                ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
             for (int node = 0; node < 3; node++) {
-                cluster.runs(node, released);
+                cluster.setClassPath(node, releasedClassPath);
             }
             cluster.startAll();
             await(
                     "there are strong keys",
                     () -> cluster.client(0).get("/v1/strong/b/k").status() == 404);
-            try (Load load = load(cluster, true)) {
+            try (VerifyLoad load = startLoad(cluster, true)) {
                 writeThroughAll(cluster, "released", 0, 1, 2);
-                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                assertThat(cluster.join(3, 0).nextLine()).startsWith("ready ");
                 await("n4 is active", () -> activeMembers(cluster, 2) == 4);
                 assertThat(version(cluster, 0)).isNotEqualTo(version(cluster, 3));
                 assertImportAndExportAgree(cluster, 0, 3);
@@ -110,29 +112,38 @@ class MixedClusterTest {
 
                 restart(cluster, load, 0, null);
                 restart(cluster, load, 1, null);
-                restart(cluster, load, 1, released);
-                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
-                assertThat(Ended.of("set", "n1", "n2", "--weight=2", "--url", cluster.url(0)).err())
+                restart(cluster, load, 1, releasedClassPath);
+                assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
+                assertThat(
+                                CliResult.run(
+                                                "set",
+                                                "n1",
+                                                "n2",
+                                                "--weight=2",
+                                                "--url",
+                                                cluster.url(0))
+                                        .err())
                         .contains("not-ready", "every remaining member");
-                assertNewWritesAreOff(cluster);
-                assertThat(FeedEndToEndTest.turnOn(cluster.client(0), "expiring")).isEqualTo(503);
+                assertNewWriteTypesAreRejected(cluster);
+                assertThat(FeedEndToEndTest.enableFeed(cluster.client(0), "expiring"))
+                        .isEqualTo(503);
                 assertThat(cluster.client(0).get("/v1/kv/expiring/k?wait=1s").status())
                         .isEqualTo(503);
 
-                cluster.tells(2, "--upgrade.hold");
+                cluster.setFlags(2, "--upgrade.hold");
                 restart(cluster, load, 2, null);
                 restart(cluster, load, 1, null);
                 assertThat(putExpiring(cluster, 1)).isEqualTo(503);
-                cluster.tells(2);
+                cluster.setFlags(2);
                 restart(cluster, load, 2, null);
                 await("expiry is available", () -> putExpiring(cluster, 1) == 204);
-                await("maps are available", () -> increment(cluster).isEmpty());
+                await("maps are available", () -> incrementAndGetStderr(cluster).isEmpty());
                 TestTables.create(cluster.client(1), "table", 3);
-                assertThat(TestTables.count(cluster.client(0), "table")).isEqualTo(3);
+                assertThat(TestTables.countItems(cluster.client(0), "table")).isEqualTo(3);
                 await(
                         "the value has expired",
                         () -> cluster.client(0).get("/v1/kv/expiring/k").status() == 404);
-                assertThat(FeedEndToEndTest.turnOn(cluster.client(0), "canary")).isEqualTo(200);
+                assertThat(FeedEndToEndTest.enableFeed(cluster.client(0), "canary")).isEqualTo(200);
                 await(
                         "the feed lists keys from before the upgrade",
                         () ->
@@ -144,19 +155,20 @@ class MixedClusterTest {
                                         .contains("siblings"));
                 assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
                 assertNoRestoreWasDetected(cluster);
-                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
-                System.out.println(load.assertGood());
+                assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
+                System.out.println(load.stopAndAssertPassed());
             }
-            assertLockedOut(cluster, released, "newer than this program");
+            assertOldVersionCannotStart(cluster, releasedClassPath, "newer than this program");
         }
     }
 
     @Test
     void version020FollowsATokenRotationAndWritesNothingForIfMatchAny() throws Exception {
-        String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
+        String releasedClassPath =
+                ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 3)) {
-            cluster.runs(0, released);
-            cluster.runs(1, released);
+            cluster.setClassPath(0, releasedClassPath);
+            cluster.setClassPath(1, releasedClassPath);
             cluster.startAll();
             ApiClient api = cluster.client(2);
             Set<Integer> statuses = new TreeSet<>();
@@ -173,39 +185,41 @@ class MixedClusterTest {
 
             String url = "--url=" + cluster.url(2);
             String first =
-                    Ended.of("token", "create", "ops", "--role=admin", url).printed().strip();
+                    CliResult.run("token", "create", "ops", "--role=admin", url)
+                            .assertSuccess()
+                            .strip();
             Path file = Files.writeString(directory.resolve("token"), first);
             String second =
-                    Ended.of("token", "rotate", "ops", url, "--token-file=" + file)
-                            .printed()
+                    CliResult.run("token", "rotate", "ops", url, "--token-file=" + file)
+                            .assertSuccess()
                             .strip();
-            ToIntFunction<String> atOldNode =
+            ToIntFunction<String> statusAtOldNode =
                     token ->
                             cluster.client(0)
-                                    .with("Authorization", "Bearer " + token)
+                                    .withHeader("Authorization", "Bearer " + token)
                                     .get("/v1/tokens")
                                     .status();
-            await("the previous token is revoked", () -> atOldNode.applyAsInt(first) == 401);
-            assertThat(atOldNode.applyAsInt(second)).isEqualTo(200);
+            await("the previous token is revoked", () -> statusAtOldNode.applyAsInt(first) == 401);
+            assertThat(statusAtOldNode.applyAsInt(second)).isEqualTo(200);
         }
     }
 
     /** The load also includes maps and a change feed. */
     @Test
     void version030IsUpgradedNodeByNodeAndCanBeRolledBackWhileTheUpgradeIsHeld() throws Exception {
-        String released = ReleasedBuild.classPath("0.3.0", "target/launcher/node");
+        String releasedClassPath = ReleasedBuild.classPath("0.3.0", "target/launcher/node");
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 3, 5, "--anti-entropy.interval=30s")) {
-            IntStream.of(0, 1, 2, 4).forEach(node -> cluster.runs(node, released));
+            IntStream.of(0, 1, 2, 4).forEach(node -> cluster.setClassPath(node, releasedClassPath));
             cluster.startAll();
             await(
                     "the feed is on",
-                    () -> FeedEndToEndTest.turnOn(cluster.client(0), "canary") == 200);
+                    () -> FeedEndToEndTest.enableFeed(cluster.client(0), "canary") == 200);
             TestTables.create(cluster.client(0), "released", 3);
             Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
-            try (Load load = new Load(new Canary(client, "canary", true, true, true))) {
+            try (VerifyLoad load = new VerifyLoad(new Canary(client, "canary", true, true, true))) {
                 writeThroughAll(cluster, "released", 0, 1, 2);
-                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                assertThat(cluster.join(3, 0).nextLine()).startsWith("ready ");
                 await("n4 is active", () -> activeMembers(cluster, 2) == 4);
                 assertThat(version(cluster, 0)).isNotEqualTo(version(cluster, 3));
                 assertImportAndExportAgree(cluster, 0, 3);
@@ -214,31 +228,32 @@ class MixedClusterTest {
                 TestTables.create(cluster.client(0), "mixed", 3);
                 assertTablesAndExpiryWork(cluster);
 
-                cluster.tells(2, "--upgrade.hold");
+                cluster.setFlags(2, "--upgrade.hold");
                 restart(cluster, load, 2, null);
                 restart(cluster, load, 1, null);
                 assertTablesAndExpiryWork(cluster);
-                restart(cluster, load, 1, released);
+                restart(cluster, load, 1, releasedClassPath);
                 awaitSafe(cluster);
                 assertTablesAndExpiryWork(cluster);
-                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
                 assertNoRestoreWasDetected(cluster);
 
                 restart(cluster, load, 1, null);
-                assertThat(isFinal(cluster)).isFalse();
-                cluster.tells(2);
+                assertThat(isUpgradeFinal(cluster)).isFalse();
+                cluster.setFlags(2);
                 restart(cluster, load, 2, null);
-                await("the upgrade is final", () -> isFinal(cluster));
+                await("the upgrade is final", () -> isUpgradeFinal(cluster));
                 assertNoRestoreWasDetected(cluster);
                 assertTablesAndExpiryWork(cluster);
-                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
-                System.out.println(load.assertGood());
+                assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
+                System.out.println(load.stopAndAssertPassed());
             }
             NodeUnderTest joining = cluster.join(4, 0);
-            assertThat(joining.line()).contains("cannot join", "upgrade the node");
+            assertThat(joining.nextLine()).contains("cannot join", "upgrade the node");
             assertThat(joining.exitStatus()).isNotZero();
-            assertThat(cluster.document(0, "/v1/cluster").path("members")).hasSize(4);
-            assertLockedOut(cluster, released, "supports only formats up to 4");
+            assertThat(cluster.getJson(0, "/v1/cluster").path("members")).hasSize(4);
+            assertOldVersionCannotStart(
+                    cluster, releasedClassPath, "supports only formats up to 4");
         }
     }
 
@@ -248,7 +263,7 @@ class MixedClusterTest {
             await(
                     "the cluster is safe",
                     () ->
-                            cluster.document(node, "/v1/cluster/safety")
+                            cluster.getJson(node, "/v1/cluster/safety")
                                     .path("verdict")
                                     .asText()
                                     .equals("safe"));
@@ -261,8 +276,8 @@ class MixedClusterTest {
             await(
                     "the value has expired",
                     () -> cluster.client(1 - node).get("/v1/kv/expiring/k").status() == 404);
-            assertThat(TestTables.count(cluster.client(node), "released")).isEqualTo(3);
-            assertThat(TestTables.count(cluster.client(node), "mixed")).isEqualTo(3);
+            assertThat(TestTables.countItems(cluster.client(node), "released")).isEqualTo(3);
+            assertThat(TestTables.countItems(cluster.client(node), "mixed")).isEqualTo(3);
         }
     }
 
@@ -272,17 +287,17 @@ class MixedClusterTest {
                 .contains("event=\"folder-rolled-back\"} 0");
     }
 
-    private static boolean isFinal(PartitionableCluster cluster) {
-        return linesOf(cluster.data(1).resolve("coterie.folder"))
+    private static boolean isUpgradeFinal(PartitionableCluster cluster) {
+        return linesOf(cluster.dataDirectory(1).resolve("coterie.folder"))
                 .contains("format " + ClusterVersion.LATEST.directoryFormat());
     }
 
-    private static void assertLockedOut(
-            PartitionableCluster cluster, String released, String reason) {
+    private static void assertOldVersionCannotStart(
+            PartitionableCluster cluster, String releasedClassPath, String reason) {
         cluster.kill(1);
-        cluster.runs(1, released);
+        cluster.setClassPath(1, releasedClassPath);
         cluster.launch(1);
-        assertThat(Objects.requireNonNull(cluster.process(1)).line()).contains(reason);
+        assertThat(Objects.requireNonNull(cluster.process(1)).nextLine()).contains(reason);
     }
 
     /** The old node gets single requests, and the new one batches. */
@@ -295,7 +310,7 @@ class MixedClusterTest {
         for (int node : List.of(old, upgraded)) {
             String bucket = "imported" + node;
             assertThat(
-                            Ended.of(
+                            CliResult.run(
                                             "import",
                                             bucket,
                                             rows.toString(),
@@ -304,25 +319,29 @@ class MixedClusterTest {
                                             cluster.url(node))
                                     .err())
                     .contains("300 stored");
-            String exported = Ended.of("export", bucket, "--url", cluster.url(old)).printed();
+            String exported =
+                    CliResult.run("export", bucket, "--url", cluster.url(old)).assertSuccess();
             assertThat(exported.lines()).hasSize(300);
-            assertThat(Ended.of("export", bucket, "--url", cluster.url(upgraded)).printed())
+            assertThat(
+                            CliResult.run("export", bucket, "--url", cluster.url(upgraded))
+                                    .assertSuccess())
                     .isEqualTo(exported);
         }
     }
 
-    private static void assertNewWritesAreOff(PartitionableCluster cluster) {
+    private static void assertNewWriteTypesAreRejected(PartitionableCluster cluster) {
         ApiClient node = cluster.client(0);
         assertThat(putExpiring(cluster, 0)).isEqualTo(503);
-        assertThat(increment(cluster)).contains("not-ready");
+        assertThat(incrementAndGetStderr(cluster)).contains("not-ready");
         assertThat(node.request("PUT", "/v1/kv/log@/c/1", Map.of(), new byte[1]).status())
                 .isEqualTo(503);
         assertThatThrownBy(() -> TestTables.create(node, "table", 0))
                 .hasMessageContaining("once the upgrade is final");
     }
 
-    private static String increment(PartitionableCluster cluster) {
-        return Ended.of("update", "maps", "k", "--increment=n=1", "--url", cluster.url(0)).err();
+    private static String incrementAndGetStderr(PartitionableCluster cluster) {
+        return CliResult.run("update", "maps", "k", "--increment=n=1", "--url", cluster.url(0))
+                .err();
     }
 
     private static int putExpiring(PartitionableCluster cluster, int node) {
@@ -335,37 +354,45 @@ class MixedClusterTest {
                 .status();
     }
 
-    private static Load load(PartitionableCluster cluster, boolean withStrongKeys) {
+    private static VerifyLoad startLoad(PartitionableCluster cluster, boolean withStrongKeys) {
         Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
-        return new Load(new Canary(client, "canary", withStrongKeys));
+        return new VerifyLoad(new Canary(client, "canary", withStrongKeys));
     }
 
     private static String version(PartitionableCluster cluster, int node) {
-        return cluster.document(node, "/v1/node").required("version").asText();
+        return cluster.getJson(node, "/v1/node").required("version").asText();
     }
 
     private void restart(
-            PartitionableCluster cluster, Load load, int node, @Nullable String classPath) {
+            PartitionableCluster cluster, VerifyLoad load, int node, @Nullable String classPath) {
         NodeUnderTest before = Objects.requireNonNull(cluster.process(node));
         before.terminate();
         assertThat(before.exitStatus()).isZero();
-        load.proceed();
-        cluster.runs(node, classPath);
+        load.awaitProgress();
+        cluster.setClassPath(node, classPath);
         cluster.start(node);
-        load.proceed();
+        load.awaitProgress();
         writeThroughAll(cluster, "after " + written.size(), 0, 1, 2, 3);
     }
 
-    private static void assertNothingNewIsOn(PartitionableCluster cluster) {
-        assertThat(Ended.of("get", "--strong", "b", "k", "--url", cluster.url(2)).err())
+    private static void assertNewFeaturesAreDisabled(PartitionableCluster cluster) {
+        assertThat(CliResult.run("get", "--strong", "b", "k", "--url", cluster.url(2)).err())
                 .contains("not-ready", "every member");
-        assertThat(Ended.of("token", "create", "a", "--role=admin", "--url", cluster.url(2)).err())
+        assertThat(
+                        CliResult.run(
+                                        "token",
+                                        "create",
+                                        "a",
+                                        "--role=admin",
+                                        "--url",
+                                        cluster.url(2))
+                                .err())
                 .contains("not-ready", "every member");
     }
 
     private static int activeMembers(PartitionableCluster cluster, int node) {
         int active = 0;
-        for (JsonNode member : cluster.document(node, "/v1/cluster").path("members")) {
+        for (JsonNode member : cluster.getJson(node, "/v1/cluster").path("members")) {
             active += member.path("state").asText().equals("active") ? 1 : 0;
         }
         return active;
@@ -384,7 +411,7 @@ class MixedClusterTest {
         }
     }
 
-    private void assertAllIsReadFromAll(PartitionableCluster cluster, int... nodes) {
+    private void assertAllKeysReadableAt(PartitionableCluster cluster, int... nodes) {
         for (int node : nodes) {
             written.forEach((key, value) -> {
                 HttpResponse<String> read = send(cluster, node, key, HttpRequest.Builder::GET);

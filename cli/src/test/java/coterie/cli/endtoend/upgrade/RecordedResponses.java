@@ -32,7 +32,7 @@ final class RecordedResponses {
         this.api = new ApiClient(url);
     }
 
-    void assertSame(String section) {
+    void assertSectionMatches(String section) {
         recorded.required(section).forEach(entry -> assertResponse(entry, Set.of("context")));
     }
 
@@ -45,9 +45,9 @@ final class RecordedResponses {
         }
     }
 
-    void assertMapAndFeedContinue() {
+    void assertMapUpdateAndChangeFeedWork() {
         String update = "{\"increment\":{\"visits\":1},\"remove\":{\"tags\":[\"a\"]}}";
-        call("POST", "/v1/kv/pages/home", Map.of("Coterie-W", "all"), update).successful();
+        call("POST", "/v1/kv/pages/home", Map.of("Coterie-W", "all"), update).requireSuccess();
         JsonNode map = get("/v1/kv/pages/home", Map.of("Coterie-R", "all"));
         assertThat(map.at("/counters/visits").asInt()).isEqualTo(43);
         assertThat(map.at("/sets/tags")).hasToString("[\"c\"]");
@@ -109,21 +109,24 @@ final class RecordedResponses {
     }
 
     private JsonNode get(String path, Map<String, String> headers) {
-        return ResponseJson.parse(call("GET", path, headers, null).successful().body());
+        return ResponseJson.parse(call("GET", path, headers, null).requireSuccess().body());
     }
 
     /** Retries while the nodes recover. */
     private ApiClient.ApiResponse call(
             String method, String path, Map<String, String> headers, @Nullable String body) {
-        Map<String, String> all = new HashMap<>(headers);
-        all.putIfAbsent("Content-Type", "application/json");
+        Map<String, String> allHeaders = new HashMap<>(headers);
+        allHeaders.putIfAbsent("Content-Type", "application/json");
         AtomicReference<ApiClient.ApiResponse> response = new AtomicReference<>();
         await(
                 path + " is served",
                 () -> {
                     response.set(
                             api.request(
-                                    method, path, all, body == null ? null : body.getBytes(UTF_8)));
+                                    method,
+                                    path,
+                                    allHeaders,
+                                    body == null ? null : body.getBytes(UTF_8)));
                     return !Set.of(429, 500, 503).contains(response.get().status());
                 });
         return response.get();

@@ -36,14 +36,15 @@ final class ReleasedBuild {
                 run(ROOT, "git", "cat-file", "-e", commit + "^{commit}"),
                 "this clone has no history");
         if (!Files.exists(clone)) {
-            require(ROOT, "git", "clone", "-q", "--shared", "--no-checkout", ".", clone.toString());
+            runOrFail(
+                    ROOT, "git", "clone", "-q", "--shared", "--no-checkout", ".", clone.toString());
         }
-        require(clone, "git", "checkout", "-q", commit);
-        require(clone, "./coterie", "--version");
+        runOrFail(clone, "git", "checkout", "-q", commit);
+        runOrFail(clone, "./coterie", "--version");
         return clone.resolve(jars) + "/*";
     }
 
-    private static void require(Path directory, String... command)
+    private static void runOrFail(Path directory, String... command)
             throws IOException, InterruptedException {
         boolean succeeded = run(directory, command);
         assertThat(succeeded)

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.Settings;
@@ -56,20 +56,21 @@ class ReleasedVersionsTest {
      * and hints for a node that was killed.
      */
     @Test
-    void dataDirectoriesOfVersion010OpenWhole() throws Exception {
+    void dataDirectoriesOfVersion010OpenWithAllData() throws Exception {
         unpack("0.1.0");
         SortedMap<String, SortedSet<String>> expected = new TreeMap<>();
         for (String line : Files.readAllLines(dir.resolve("expected.jsonl"))) {
             JsonNode record = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
             SortedSet<String> siblings = new TreeSet<>();
-            record.path("siblings").forEach(sibling -> siblings.add(told(sibling, "value")));
+            record.path("siblings").forEach(sibling -> siblings.add(describe(sibling, "value")));
             expected.put(name(record), siblings);
         }
         List<String> urls = start("data");
         for (String url : List.of(urls.getFirst(), urls.getLast())) {
-            PartitionableCluster.await(url + " has all", () -> held(url).equals(expected));
+            PartitionableCluster.await(
+                    url + " has all", () -> exportedContents(url).equals(expected));
         }
-        JsonNode bucket = new ApiClient(urls.get(1)).document("/v1/buckets/lww");
+        JsonNode bucket = new ApiClient(urls.get(1)).getJson("/v1/buckets/lww");
         assertThat(bucket.path("n").asInt()).isEqualTo(2);
         assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
         ApiClient first = new ApiClient(urls.getFirst());
@@ -82,7 +83,7 @@ class ReleasedVersionsTest {
 
     /** As {@code kill -9} left them; also with strong keys, a transaction, a lock and tokens. */
     @Test
-    void dataDirectoriesOfVersion020OpenWhole() throws Exception {
+    void dataDirectoriesOfVersion020OpenWithAllData() throws Exception {
         unpack("0.2.0");
 
         ExpectedContents expected = new ExpectedContents(dir, start("data"));
@@ -92,7 +93,7 @@ class ReleasedVersionsTest {
     }
 
     @Test
-    void backupsOfVersion020AreRestoredWhole() throws Exception {
+    void backupsOfVersion020AreRestoredCompletely() throws Exception {
         unpack("0.2.0");
         restore();
 
@@ -103,11 +104,11 @@ class ReleasedVersionsTest {
     }
 
     @Test
-    void anExportOfVersion020IsImportedWhole() throws Exception {
+    void exportOfVersion020IsImportedCompletely() throws Exception {
         unpack("0.2.0");
         List<String> urls = start("imported");
 
-        Ended.of("import-all", dir + "/dump", "--url", urls.getFirst()).printed();
+        CliResult.run("import-all", dir + "/dump", "--url", urls.getFirst()).assertSuccess();
 
         new ExpectedContents(dir, urls).assertValuesAtBackup();
     }
@@ -116,37 +117,37 @@ class ReleasedVersionsTest {
      * As {@code kill -9} left them; with maps, expiry, collections, a feed and an indexed table.
      */
     @Test
-    void dataDirectoriesOfVersion030OpenWhole() throws Exception {
+    void dataDirectoriesOfVersion030OpenWithAllData() throws Exception {
         unpack("0.3.0");
 
         RecordedResponses responses = new RecordedResponses(dir, start("data").getFirst());
 
-        responses.assertSame("always");
-        responses.assertSame("after the backups");
-        responses.assertMapAndFeedContinue();
+        responses.assertSectionMatches("always");
+        responses.assertSectionMatches("after the backups");
+        responses.assertMapUpdateAndChangeFeedWork();
     }
 
     @Test
-    void backupsOfVersion030AreRestoredWhole() throws Exception {
+    void backupsOfVersion030AreRestoredCompletely() throws Exception {
         unpack("0.3.0");
         restore();
 
         RecordedResponses responses = new RecordedResponses(dir, start("restored").getFirst());
 
-        responses.assertSame("always");
-        responses.assertMapAndFeedContinue();
+        responses.assertSectionMatches("always");
+        responses.assertMapUpdateAndChangeFeedWork();
     }
 
     @Test
-    void anExportOfVersion030IsImportedWhole() throws Exception {
+    void exportOfVersion030IsImportedCompletely() throws Exception {
         unpack("0.3.0");
         String url = start("imported").getFirst();
 
-        Ended.of("import-all", dir + "/dump", "--url", url).printed();
+        CliResult.run("import-all", dir + "/dump", "--url", url).assertSuccess();
 
         RecordedResponses responses = new RecordedResponses(dir, url);
         responses.assertSameAfterImport();
-        responses.assertMapAndFeedContinue();
+        responses.assertMapUpdateAndChangeFeedWork();
     }
 
     private void restore() {
@@ -155,7 +156,7 @@ class ReleasedVersionsTest {
             List<String> command = new ArrayList<>(List.of("restore", "--whole-cluster"));
             command.addAll(List.of("--id", node, "--data", dir + "/restored/" + node));
             nodes.forEach(backup -> command.add(dir + "/" + backup + ".zip"));
-            Ended.of(command.toArray(String[]::new)).printed();
+            CliResult.run(command.toArray(String[]::new)).assertSuccess();
         }
     }
 
@@ -174,8 +175,8 @@ class ReleasedVersionsTest {
     }
 
     private void unpack(String version) throws IOException {
-        try (InputStream packed = getClass().getResourceAsStream("/released/" + version + ".zip");
-                ZipInputStream files = new ZipInputStream(Objects.requireNonNull(packed))) {
+        try (InputStream archive = getClass().getResourceAsStream("/released/" + version + ".zip");
+                ZipInputStream files = new ZipInputStream(Objects.requireNonNull(archive))) {
             for (ZipEntry entry = files.getNextEntry();
                     entry != null;
                     entry = files.getNextEntry()) {
@@ -186,20 +187,20 @@ class ReleasedVersionsTest {
         }
     }
 
-    private static SortedMap<String, SortedSet<String>> held(String url) {
-        SortedMap<String, SortedSet<String>> held = new TreeMap<>();
+    private static SortedMap<String, SortedSet<String>> exportedContents(String url) {
+        SortedMap<String, SortedSet<String>> contents = new TreeMap<>();
         for (String bucket : BUCKETS) {
-            Ended exported = Ended.of("export", bucket, "--url", url);
+            CliResult exported = CliResult.run("export", bucket, "--url", url);
             for (String line : exported.out().lines().toList()) {
                 JsonNode document = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
                 SortedSet<String> siblings = new TreeSet<>();
                 for (JsonNode sibling : document.path("siblings")) {
-                    siblings.add(told(sibling, "json", "text", "base64", "deleted"));
+                    siblings.add(describe(sibling, "json", "text", "base64", "deleted"));
                 }
-                held.put(name(document), siblings);
+                contents.put(name(document), siblings);
             }
         }
-        return held;
+        return contents;
     }
 
     private static String name(JsonNode record) {
@@ -207,7 +208,7 @@ class ReleasedVersionsTest {
     }
 
     /** Type and value of a sibling, with the members of objects in the order of their names. */
-    private static String told(JsonNode sibling, String... fields) {
+    private static String describe(JsonNode sibling, String... fields) {
         for (String field : fields) {
             if (sibling.has(field)) {
                 return sibling.path("contentType").asText() + " " + sorted(sibling.get(field));
@@ -220,9 +221,8 @@ class ReleasedVersionsTest {
         if (!value.isObject()) {
             return value.toString();
         }
-        SortedMap<String, String> members = new TreeMap<>();
-        value.properties()
-                .forEach(member -> members.put(member.getKey(), sorted(member.getValue())));
-        return members.toString();
+        SortedMap<String, String> fields = new TreeMap<>();
+        value.properties().forEach(field -> fields.put(field.getKey(), sorted(field.getValue())));
+        return fields.toString();
     }
 }

@@ -7,17 +7,17 @@ import coterie.ring.NodeId;
 public interface GossipListener {
 
     /** This node's view of a member has changed. At first everybody counts as reachable. */
-    void reachable(NodeId member, boolean reachable);
+    void onReachabilityChanged(NodeId member, boolean reachable);
 
     /**
      * A member has said how old its oldest hint is.
      *
-     * @param askedAtNanos when it was asked, by this node's clock: what is said is true of a moment
-     *     after that
+     * @param pingSentAtNanos when it was asked, by this node's clock: what is said is true of a
+     *     moment after that
      * @param ageMillis the age, or -1 where it holds no hint at all
      */
-    void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis);
+    void onOldestHintReported(NodeId member, long pingSentAtNanos, long ageMillis);
 
     /** Somebody goes by a newer ring than anybody heard of until now. */
-    void heardNewerEpoch(NodeId from, Epoch epoch);
+    void onNewerEpoch(NodeId from, Epoch epoch);
 }

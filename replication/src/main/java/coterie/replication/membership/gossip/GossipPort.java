@@ -16,7 +16,7 @@ public interface GossipPort {
     long nanos();
 
     /** Runs the task once after the delay. */
-    void after(long delayNanos, Runnable task);
+    void schedule(long delayNanos, Runnable task);
 
     RandomGenerator random();
 
@@ -33,8 +33,8 @@ public interface GossipPort {
      * The age in milliseconds of the oldest hint that this node holds for anybody, or -1 if it
      * holds none.
      */
-    long oldestHintMillis();
+    long oldestHintAgeMillis();
 
     /** Counts what was done. */
-    void happened(Event event);
+    void recordEvent(Event event);
 }

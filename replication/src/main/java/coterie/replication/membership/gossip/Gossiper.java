@@ -21,16 +21,16 @@ import java.util.List;
 public final class Gossiper {
 
     /** No id of a request. */
-    private static final long NO_COMPARISON = -1;
+    private static final long NO_PUSH_PULL = -1;
 
     private final GossipSettings settings;
     private final GossipPort port;
     private final GossipListener listener;
     private final LocalHealth health;
-    private final LivenessTable standings;
+    private final LivenessTable livenessTable;
     private final Prober prober;
-    private Epoch highest;
-    private long comparison = NO_COMPARISON;
+    private Epoch highestEpoch;
+    private long pendingPushPullId = NO_PUSH_PULL;
 
     /**
      * @param self this node
@@ -45,17 +45,20 @@ public final class Gossiper {
         this.settings = settings;
         this.port = port;
         this.listener = listener;
-        this.highest = port.epoch();
-        this.health = new LocalHealth(port, settings.worstHealth());
-        this.standings = new LivenessTable(self, members, settings, port, listener, health);
-        this.prober = new Prober(settings, port, standings, health);
+        this.highestEpoch = port.epoch();
+        this.health = new LocalHealth(port, settings.maxHealthScore());
+        this.livenessTable = new LivenessTable(self, members, settings, port, listener, health);
+        this.prober = new Prober(settings, port, livenessTable, health);
     }
 
     /** Begins to probe, somewhere within the first interval. */
     public void start() {
         prober.start();
-        long every = GossipSettings.PUSH_PULL_INTERVALS * settings.probeIntervalNanos();
-        port.after(port.random().nextLong(every), () -> compare(every));
+        long pushPullIntervalNanos =
+                GossipSettings.PUSH_PULL_INTERVALS * settings.probeIntervalNanos();
+        port.schedule(
+                port.random().nextLong(pushPullIntervalNanos),
+                () -> startPushPull(pushPullIntervalNanos));
     }
 
     /**
@@ -63,138 +66,144 @@ public final class Gossiper {
      * are gone are forgotten without a word; new ones count as reachable, and are probed in their
      * turn.
      */
-    public void membersAre(Collection<NodeId> members) {
-        standings.membersAre(members);
-        prober.membersChanged();
-        if (port.epoch().compareTo(highest) > 0) {
-            highest = port.epoch();
+    public void setMembers(Collection<NodeId> members) {
+        livenessTable.setMembers(members);
+        prober.onMembersChanged();
+        if (port.epoch().compareTo(highestEpoch) > 0) {
+            highestEpoch = port.epoch();
         }
     }
 
     /** A connection to the member stands: it is asked at once whether it is there. */
-    public void connected(NodeId member) {
-        prober.greet(member);
+    public void onConnected(NodeId member) {
+        prober.pingNow(member);
     }
 
     /**
      * The connection to the member broke: this node cannot reach it, and doubts that others do. It
      * is reachable again when it has answered a ping.
      */
-    public void disconnected(NodeId member) {
-        MemberLiveness standing = standings.of(member);
-        if (standing != null) {
-            standings.lost(standing);
+    public void onDisconnected(NodeId member) {
+        MemberLiveness liveness = livenessTable.get(member);
+        if (liveness != null) {
+            livenessTable.onDisconnected(liveness);
         }
     }
 
     /** A message has come. */
-    public void received(NodeId from, Gossip message) {
-        if (message.epoch().compareTo(highest) > 0) {
-            highest = message.epoch();
-            listener.heardNewerEpoch(from, highest);
+    public void onMessage(NodeId from, Gossip message) {
+        if (message.epoch().compareTo(highestEpoch) > 0) {
+            highestEpoch = message.epoch();
+            listener.onNewerEpoch(from, highestEpoch);
         }
         switch (message) {
             case Gossip.Ping ping -> {
-                hear(ping.rumours());
-                heardLoad(from, ping.load());
-                answer(from, ping);
+                applyRumours(ping.rumours());
+                recordLoad(from, ping.load());
+                replyToPing(from, ping);
             }
             case Gossip.PingRequest request -> {
-                hear(request.rumours());
+                applyRumours(request.rumours());
                 prober.relay(from, request);
             }
             case Gossip.PushPull push -> {
-                hear(push.states());
-                pull(from, push);
+                applyRumours(push.states());
+                replyToPushPull(from, push);
             }
             case Gossip.Pong pong -> {
-                hear(pong.rumours());
-                Long askedAtNanos = prober.answered(from, pong);
-                if (askedAtNanos != null) {
-                    heardLoad(from, pong.load());
-                    listener.heardOldestHint(from, askedAtNanos, pong.oldestHintMillis());
+                applyRumours(pong.rumours());
+                Long pingSentAtNanos = prober.onPong(from, pong);
+                if (pingSentAtNanos != null) {
+                    recordLoad(from, pong.load());
+                    listener.onOldestHintReported(from, pingSentAtNanos, pong.oldestHintMillis());
                 }
             }
-            case Gossip.Relayed relayed -> {
-                hear(relayed.rumours());
-                prober.relayed(from, relayed);
+            case Gossip.PingResult relayed -> {
+                applyRumours(relayed.rumours());
+                prober.onRelayReply(from, relayed);
             }
-            case Gossip.PushPulled pulled -> pulled(from, pulled);
+            case Gossip.PushPullReply reply -> onPushPullReply(from, reply);
         }
     }
 
-    private void hear(List<Rumour> rumours) {
-        Rumour claim = standings.own();
-        rumours.forEach(standings::hear);
-        if (!standings.own().equals(claim)) {
-            prober.showItself();
+    private void applyRumours(List<Rumour> rumours) {
+        Rumour previousSelfRumour = livenessTable.selfRumour();
+        rumours.forEach(livenessTable::apply);
+        if (!livenessTable.selfRumour().equals(previousSelfRumour)) {
+            prober.announceAlive();
         }
     }
 
-    private void heardLoad(NodeId from, int load) {
-        MemberLiveness standing = standings.of(from);
-        if (standing != null) {
-            standing.load(load);
+    private void recordLoad(NodeId from, int load) {
+        MemberLiveness liveness = livenessTable.get(from);
+        if (liveness != null) {
+            liveness.setLoad(load);
         }
     }
 
     /** Answers with the refutation, if the sender had heard ill of this node. */
-    private void answer(NodeId from, Gossip.Ping ping) {
-        boolean accused =
+    private void replyToPing(NodeId from, Gossip.Ping ping) {
+        boolean mustRefute =
                 ping.rumours().stream()
                         .anyMatch(rumour ->
-                                rumour.member().equals(standings.own().member())
+                                rumour.member().equals(livenessTable.selfRumour().member())
                                         && rumour.state() != Rumour.State.ALIVE);
-        List<Rumour> told = accused ? standings.tellFirst(standings.own()) : standings.tell(from);
+        List<Rumour> rumours =
+                mustRefute
+                        ? livenessTable.takeRumours(livenessTable.selfRumour())
+                        : livenessTable.takeRumoursFor(from);
         port.send(
                 from,
                 new Gossip.Pong(
-                        ping.id(), port.epoch(), port.load(), port.oldestHintMillis(), told));
+                        ping.id(), port.epoch(), port.load(), port.oldestHintAgeMillis(), rumours));
     }
 
     /** Compares notes with somebody. */
-    private void compare(long everyNanos) {
-        NodeId other = prober.anybody();
-        if (other != null) {
-            comparison = prober.nextId();
-            push(other, comparison, List.of());
+    private void startPushPull(long intervalNanos) {
+        NodeId peer = prober.randomHealthyMember();
+        if (peer != null) {
+            pendingPushPullId = prober.nextId();
+            sendPushPull(peer, pendingPushPullId, List.of());
         }
-        port.after(everyNanos, () -> compare(everyNanos));
+        port.schedule(intervalNanos, () -> startPushPull(intervalNanos));
     }
 
-    private void push(NodeId to, long id, List<Rumour> states) {
-        port.send(to, new Gossip.PushPull(id, port.epoch(), standings.digest(), states));
+    private void sendPushPull(NodeId to, long id, List<Rumour> states) {
+        port.send(to, new Gossip.PushPull(id, port.epoch(), livenessTable.digest(), states));
     }
 
-    private void pull(NodeId from, Gossip.PushPull push) {
-        long digest = standings.digest();
-        List<Rumour> states = digest == push.digest() ? List.of() : standings.states();
-        port.send(from, new Gossip.PushPulled(push.id(), port.epoch(), digest, states));
+    private void replyToPushPull(NodeId from, Gossip.PushPull push) {
+        long digest = livenessTable.digest();
+        List<Rumour> states =
+                digest == push.digest() ? List.of() : livenessTable.nonInitialStates();
+        port.send(from, new Gossip.PushPullReply(push.id(), port.epoch(), digest, states));
     }
 
     /** The other believed something else. If this node still does it says what, once. */
-    private void pulled(NodeId from, Gossip.PushPulled pulled) {
-        if (!pulled.states().isEmpty()) {
-            port.happened(Event.STATES_EXCHANGED);
+    private void onPushPullReply(NodeId from, Gossip.PushPullReply reply) {
+        if (!reply.states().isEmpty()) {
+            port.recordEvent(Event.LIVENESS_TABLES_EXCHANGED);
         }
-        hear(pulled.states());
-        boolean first = pulled.id() == comparison;
-        comparison = NO_COMPARISON;
-        if (first && pulled.digest() != standings.digest()) {
-            push(from, prober.nextId(), standings.states());
+        applyRumours(reply.states());
+        boolean isFirstReply = reply.id() == pendingPushPullId;
+        pendingPushPullId = NO_PUSH_PULL;
+        if (isFirstReply && reply.digest() != livenessTable.digest()) {
+            sendPushPull(from, prober.nextId(), livenessTable.nonInitialStates());
         }
     }
 
     /** What is said of the member; of this node itself, and of strangers, nothing bad. */
     public Rumour.State stateOf(NodeId member) {
-        MemberLiveness standing = standings.of(member);
-        return standing == null ? Rumour.State.ALIVE : standing.rumour().state();
+        MemberLiveness liveness = livenessTable.get(member);
+        return liveness == null ? Rumour.State.ALIVE : liveness.rumour().state();
     }
 
     /** The member's own number, as far as this node has heard. */
     public long incarnationOf(NodeId member) {
-        MemberLiveness standing = standings.of(member);
-        return standing == null ? standings.own().incarnation() : standing.rumour().incarnation();
+        MemberLiveness liveness = livenessTable.get(member);
+        return liveness == null
+                ? livenessTable.selfRumour().incarnation()
+                : liveness.rumour().incarnation();
     }
 
     /** How many intervals longer than usual its interval is now. */
@@ -204,18 +213,18 @@ public final class Gossiper {
 
     /** Whether this node can reach the member, as far as it knows. */
     public boolean isReachable(NodeId member) {
-        MemberLiveness standing = standings.of(member);
-        return standing == null || standing.isReachable();
+        MemberLiveness liveness = livenessTable.get(member);
+        return liveness == null || liveness.isReachable();
     }
 
     /** How busy the member was when it last spoke to this node, 0 to 255; 0 if it never did. */
     public int loadOf(NodeId member) {
-        MemberLiveness standing = standings.of(member);
-        return standing == null ? 0 : standing.load();
+        MemberLiveness liveness = livenessTable.get(member);
+        return liveness == null ? 0 : liveness.load();
     }
 
     /** The newest ring that anybody was heard to go by, this node among them. */
     public Epoch highestEpoch() {
-        return highest;
+        return highestEpoch;
     }
 }

@@ -26,11 +26,11 @@ final class LivenessTable {
     private final GossipListener listener;
     private final LocalHealth health;
     private final RumourQueue queue;
-    private final List<MemberLiveness> all = new ArrayList<>();
+    private final List<MemberLiveness> peers = new ArrayList<>();
     // Asked by name only; nobody walks through it.
-    private final Map<NodeId, MemberLiveness> byName = new HashMap<>();
-    private final NavigableSet<NodeId> dead = new TreeSet<>();
-    private Rumour own;
+    private final Map<NodeId, MemberLiveness> peersById = new HashMap<>();
+    private final NavigableSet<NodeId> deadMembers = new TreeSet<>();
+    private Rumour selfRumour;
 
     LivenessTable(
             NodeId self,
@@ -44,153 +44,158 @@ final class LivenessTable {
         this.port = port;
         this.listener = listener;
         this.health = health;
-        this.own = Rumour.alive(self, 0);
-        this.queue = new RumourQueue(GossipSettings.tellings(1));
-        membersAre(members);
+        this.selfRumour = Rumour.alive(self, 0);
+        this.queue = new RumourQueue(GossipSettings.transmitLimit(1));
+        setMembers(members);
     }
 
     /**
      * From now on these are the members. What was believed of those who are gone is forgotten, and
      * nobody is told of them; of new ones nothing bad is known.
      */
-    void membersAre(Collection<NodeId> members) {
-        Set<NodeId> others = new TreeSet<>(members);
-        others.remove(self);
-        all.removeIf(standing -> {
-            boolean gone = !others.contains(standing.member());
-            if (gone) {
-                forget(standing);
+    void setMembers(Collection<NodeId> members) {
+        Set<NodeId> peerIds = new TreeSet<>(members);
+        peerIds.remove(self);
+        peers.removeIf(liveness -> {
+            boolean isRemoved = !peerIds.contains(liveness.member());
+            if (isRemoved) {
+                remove(liveness);
             }
-            return gone;
+            return isRemoved;
         });
-        for (NodeId member : others) {
-            if (!byName.containsKey(member)) {
-                MemberLiveness standing = new MemberLiveness(member);
-                all.add(standing);
-                byName.put(member, standing);
+        for (NodeId member : peerIds) {
+            if (!peersById.containsKey(member)) {
+                MemberLiveness liveness = new MemberLiveness(member);
+                peers.add(liveness);
+                peersById.put(member, liveness);
             }
         }
-        queue.tellEach(GossipSettings.tellings(all.size() + 1));
+        queue.setTransmitLimit(GossipSettings.transmitLimit(peers.size() + 1));
     }
 
     /** Its suspicion's timers find nothing to settle. */
-    private void forget(MemberLiveness gone) {
-        NodeId member = gone.member();
-        gone.believe(gone.rumour(), null);
-        byName.remove(member);
-        dead.remove(member);
-        queue.forget(member);
+    private void remove(MemberLiveness liveness) {
+        NodeId member = liveness.member();
+        liveness.update(liveness.rumour(), null);
+        peersById.remove(member);
+        deadMembers.remove(member);
+        queue.discard(member);
     }
 
     /** Every other member. */
-    List<MemberLiveness> others() {
-        return all;
+    List<MemberLiveness> peers() {
+        return peers;
     }
 
     /** Of a member, or null where it is none, or this node itself. */
-    @Nullable MemberLiveness of(NodeId member) {
-        return byName.get(member);
+    @Nullable MemberLiveness get(NodeId member) {
+        return peersById.get(member);
     }
 
     /** Whether this is what is believed of a member now. */
-    boolean knows(MemberLiveness standing) {
-        return byName.get(standing.member()) == standing;
+    boolean contains(MemberLiveness liveness) {
+        return peersById.get(liveness.member()) == liveness;
     }
 
     /** Those that count as dead. */
-    NavigableSet<NodeId> dead() {
-        return dead;
+    NavigableSet<NodeId> deadMembers() {
+        return deadMembers;
     }
 
     /** This node's own claim. */
-    Rumour own() {
-        return own;
+    Rumour selfRumour() {
+        return selfRumour;
     }
 
     /** Somebody says so. What is no news changes nothing; of a stranger nothing is believed. */
-    void hear(Rumour rumour) {
+    void apply(Rumour rumour) {
         if (rumour.member().equals(self)) {
-            answer(rumour);
+            onRumourAboutSelf(rumour);
             return;
         }
-        MemberLiveness standing = byName.get(rumour.member());
-        if (standing == null) {
+        MemberLiveness liveness = peersById.get(rumour.member());
+        if (liveness == null) {
             return;
         }
-        if (rumour.isNewerThan(standing.rumour())) {
-            believe(standing, rumour);
+        if (rumour.isNewerThan(liveness.rumour())) {
+            adoptRumour(liveness, rumour);
         } else if (rumour.state() == State.SUSPECT
-                && standing.rumour().state() == State.SUSPECT
-                && rumour.incarnation() == standing.rumour().incarnation()) {
-            confirm(standing, rumour);
+                && liveness.rumour().state() == State.SUSPECT
+                && rumour.incarnation() == liveness.rumour().incarnation()) {
+            confirmSuspicion(liveness, rumour);
         }
     }
 
     /** The member did not answer this node's probe. */
-    void suspect(MemberLiveness standing) {
-        if (!standing.isDead()) {
-            Rumour known = standing.rumour();
-            hear(new Rumour(known.member(), State.SUSPECT, known.incarnation(), self));
+    void suspect(MemberLiveness liveness) {
+        if (!liveness.isDead()) {
+            Rumour current = liveness.rumour();
+            apply(new Rumour(current.member(), State.SUSPECT, current.incarnation(), self));
         }
     }
 
     /** The connection to the member broke. */
-    void lost(MemberLiveness standing) {
-        boolean before = standing.isReachable();
-        standing.lost(port.nanos());
-        tell(standing, before);
-        suspect(standing);
+    void onDisconnected(MemberLiveness liveness) {
+        boolean wasReachable = liveness.isReachable();
+        liveness.onDisconnected(port.nanos());
+        notifyIfReachabilityChanged(liveness, wasReachable);
+        suspect(liveness);
     }
 
     /** The member answered a ping that was sent then. */
-    void answered(MemberLiveness standing, long askedAtNanos) {
-        boolean before = standing.isReachable();
-        standing.answered(askedAtNanos);
-        tell(standing, before);
+    void onPingReply(MemberLiveness liveness, long pingSentAtNanos) {
+        boolean wasReachable = liveness.isReachable();
+        liveness.onPingReply(pingSentAtNanos);
+        notifyIfReachabilityChanged(liveness, wasReachable);
     }
 
-    private void believe(MemberLiveness standing, Rumour rumour) {
-        boolean before = standing.isReachable();
+    private void adoptRumour(MemberLiveness liveness, Rumour rumour) {
+        boolean wasReachable = liveness.isReachable();
         boolean suspect = rumour.state() == State.SUSPECT;
         Suspicion suspicion =
                 suspect
-                        ? Suspicion.begin(settings, all.size() + 1, port.nanos(), rumour.by())
+                        ? Suspicion.begin(
+                                settings, peers.size() + 1, port.nanos(), rumour.reporter())
                         : null;
-        standing.believe(rumour, suspicion);
-        if (standing.isDead()) {
-            dead.add(rumour.member());
+        liveness.update(rumour, suspicion);
+        if (liveness.isDead()) {
+            deadMembers.add(rumour.member());
         } else {
-            dead.remove(rumour.member());
+            deadMembers.remove(rumour.member());
         }
         queue.add(rumour);
-        tell(standing, before);
+        notifyIfReachabilityChanged(liveness, wasReachable);
         if (suspicion != null) {
-            port.happened(Event.MEMBER_SUSPECTED);
-            await(standing, suspicion);
+            port.recordEvent(Event.MEMBER_SUSPECTED);
+            scheduleTimeout(liveness, suspicion);
         }
     }
 
-    private void confirm(MemberLiveness standing, Rumour rumour) {
-        Suspicion suspicion = standing.suspicion();
-        if (suspicion != null && suspicion.confirm(rumour.by())) {
-            port.happened(Event.SUSPICION_CONFIRMED);
+    private void confirmSuspicion(MemberLiveness liveness, Rumour rumour) {
+        Suspicion suspicion = liveness.suspicion();
+        if (suspicion != null && suspicion.confirm(rumour.reporter())) {
+            port.recordEvent(Event.SUSPICION_CONFIRMED);
             // Others count accusers as well, so each new one is told on.
             queue.add(rumour);
-            await(standing, suspicion);
+            scheduleTimeout(liveness, suspicion);
         }
     }
 
     /** A timer for each accuser: the earlier ones find the suspicion settled, or fall behind. */
-    private void await(MemberLiveness standing, Suspicion suspicion) {
-        port.after(
+    private void scheduleTimeout(MemberLiveness liveness, Suspicion suspicion) {
+        port.schedule(
                 Math.max(0, suspicion.deadlineNanos() - port.nanos()),
                 () -> {
-                    if (standing.suspicion() == suspicion
+                    if (liveness.suspicion() == suspicion
                             && port.nanos() - suspicion.deadlineNanos() >= 0) {
-                        Rumour doubt = standing.rumour();
-                        believe(
-                                standing,
-                                new Rumour(doubt.member(), State.DEAD, doubt.incarnation(), self));
+                        Rumour suspectRumour = liveness.rumour();
+                        adoptRumour(
+                                liveness,
+                                new Rumour(
+                                        suspectRumour.member(),
+                                        State.DEAD,
+                                        suspectRumour.incarnation(),
+                                        self));
                     }
                 });
     }
@@ -200,22 +205,22 @@ final class LivenessTable {
      * that it may be slow. Its predecessor's number is what it goes on from: it was the same
      * member.
      */
-    private void answer(Rumour rumour) {
-        boolean accused =
-                rumour.state() != State.ALIVE && rumour.incarnation() >= own.incarnation();
-        if (accused && rumour.incarnation() < Rumour.MAX_INCARNATION) {
-            own = Rumour.alive(self, rumour.incarnation() + 1);
-            queue.add(own);
-            port.happened(Event.SUSPICION_REFUTED);
-            health.lower(1);
-        } else if (rumour.incarnation() > own.incarnation()) {
-            own = Rumour.alive(self, rumour.incarnation());
+    private void onRumourAboutSelf(Rumour rumour) {
+        boolean mustRefute =
+                rumour.state() != State.ALIVE && rumour.incarnation() >= selfRumour.incarnation();
+        if (mustRefute && rumour.incarnation() < Rumour.MAX_INCARNATION) {
+            selfRumour = Rumour.alive(self, rumour.incarnation() + 1);
+            queue.add(selfRumour);
+            port.recordEvent(Event.SUSPICION_REFUTED);
+            health.degrade(1);
+        } else if (rumour.incarnation() > selfRumour.incarnation()) {
+            selfRumour = Rumour.alive(self, rumour.incarnation());
         }
     }
 
-    private void tell(MemberLiveness standing, boolean before) {
-        if (standing.isReachable() != before) {
-            listener.reachable(standing.member(), !before);
+    private void notifyIfReachabilityChanged(MemberLiveness liveness, boolean wasReachable) {
+        if (liveness.isReachable() != wasReachable) {
+            listener.onReachabilityChanged(liveness.member(), !wasReachable);
         }
     }
 
@@ -223,18 +228,18 @@ final class LivenessTable {
      * What a message to the member tells: first what is said of the member, if that is bad, so that
      * it can refute it (Lifeguard's buddy system).
      */
-    List<Rumour> tell(NodeId member) {
-        MemberLiveness standing = byName.get(member);
-        return standing == null || standing.rumour().state() == State.ALIVE
-                ? tellFirst(null)
-                : tellFirst(standing.rumour());
+    List<Rumour> takeRumoursFor(NodeId member) {
+        MemberLiveness liveness = peersById.get(member);
+        return liveness == null || liveness.rumour().state() == State.ALIVE
+                ? takeRumours(null)
+                : takeRumours(liveness.rumour());
     }
 
     /** What a message tells. */
-    List<Rumour> tellFirst(@Nullable Rumour first) {
-        RumourQueue.Batch batch = queue.take(first, GossipSettings.MAX_RUMOUR_BYTES);
+    List<Rumour> takeRumours(@Nullable Rumour priorityRumour) {
+        RumourQueue.Batch batch = queue.take(priorityRumour, GossipSettings.MAX_RUMOUR_BYTES);
         if (batch.full()) {
-            port.happened(Event.RUMOURS_HELD_BACK);
+            port.recordEvent(Event.RUMOURS_DEFERRED);
         }
         return batch.rumours();
     }
@@ -243,39 +248,39 @@ final class LivenessTable {
      * All that this node believes: the newest rumour of every member. That a member is alive and
      * never had to say so goes without saying.
      */
-    List<Rumour> states() {
+    List<Rumour> nonInitialStates() {
         List<Rumour> states = new ArrayList<>();
-        if (isNews(own)) {
-            states.add(own);
+        if (differsFromInitialState(selfRumour)) {
+            states.add(selfRumour);
         }
-        for (MemberLiveness standing : all) {
-            if (isNews(standing.rumour())) {
-                states.add(standing.rumour());
+        for (MemberLiveness liveness : peers) {
+            if (differsFromInitialState(liveness.rumour())) {
+                states.add(liveness.rumour());
             }
         }
         return states;
     }
 
     /**
-     * A digest of {@link #states}, whoever said them: equal where equal things are believed,
-     * whatever their order.
+     * A digest of {@link #nonInitialStates}, whoever said them: equal where equal things are
+     * believed, whatever their order.
      */
     long digest() {
         long digest = 0;
-        if (isNews(own)) {
-            MemberLiveness mine = new MemberLiveness(self);
-            mine.believe(own, null);
-            digest += mine.fingerprint();
+        if (differsFromInitialState(selfRumour)) {
+            MemberLiveness selfLiveness = new MemberLiveness(self);
+            selfLiveness.update(selfRumour, null);
+            digest += selfLiveness.fingerprint();
         }
-        for (MemberLiveness standing : all) {
-            if (isNews(standing.rumour())) {
-                digest += standing.fingerprint();
+        for (MemberLiveness liveness : peers) {
+            if (differsFromInitialState(liveness.rumour())) {
+                digest += liveness.fingerprint();
             }
         }
         return digest;
     }
 
-    private static boolean isNews(Rumour rumour) {
+    private static boolean differsFromInitialState(Rumour rumour) {
         return rumour.state() != State.ALIVE || rumour.incarnation() > 0;
     }
 }

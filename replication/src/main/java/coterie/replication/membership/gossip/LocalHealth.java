@@ -12,32 +12,32 @@ import coterie.replication.shard.Event;
 final class LocalHealth {
 
     private final GossipPort port;
-    private final int worst;
+    private final int maxScore;
     private int score;
 
-    LocalHealth(GossipPort port, int worst) {
+    LocalHealth(GossipPort port, int maxScore) {
         this.port = port;
-        this.worst = worst;
+        this.maxScore = maxScore;
     }
 
     /** So many signs that this node is slow itself. */
-    void lower(int signs) {
-        int before = score;
-        score = Math.min(worst, score + signs);
-        if (score > before) {
-            port.happened(Event.LOCAL_HEALTH_LOWERED);
+    void degrade(int penalty) {
+        int previousScore = score;
+        score = Math.min(maxScore, score + penalty);
+        if (score > previousScore) {
+            port.recordEvent(Event.LOCAL_HEALTH_LOWERED);
         }
     }
 
     /** A sign that this node is quick enough. */
-    void raise() {
+    void improve() {
         if (score > 0 && --score == 0) {
-            port.happened(Event.LOCAL_HEALTH_RESTORED);
+            port.recordEvent(Event.LOCAL_HEALTH_RESTORED);
         }
     }
 
     /** A time, stretched as this node's health demands. */
-    long stretched(long nanos) {
+    long scaleInterval(long nanos) {
         return nanos * (score + 1);
     }
 

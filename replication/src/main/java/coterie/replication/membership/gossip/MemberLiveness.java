@@ -11,8 +11,8 @@ final class MemberLiveness {
     private Rumour rumour;
     private @Nullable Suspicion suspicion;
     private int load;
-    private long lostNanos;
-    private boolean lost;
+    private long disconnectedAtNanos;
+    private boolean disconnected;
 
     MemberLiveness(NodeId member) {
         this.rumour = Rumour.alive(member, 0);
@@ -36,9 +36,9 @@ final class MemberLiveness {
         return suspicion;
     }
 
-    void believe(Rumour newer, @Nullable Suspicion doubt) {
-        rumour = newer;
-        suspicion = doubt;
+    void update(Rumour newRumour, @Nullable Suspicion newSuspicion) {
+        rumour = newRumour;
+        suspicion = newSuspicion;
     }
 
     boolean isDead() {
@@ -47,37 +47,37 @@ final class MemberLiveness {
 
     /** Whether this node can reach the member, as far as it knows. */
     boolean isReachable() {
-        return !isDead() && !lost;
+        return !isDead() && !disconnected;
     }
 
     /** Whether nothing bad is known of the member. */
-    boolean isIntact() {
-        return rumour.state() == Rumour.State.ALIVE && !lost;
+    boolean isHealthy() {
+        return rumour.state() == Rumour.State.ALIVE && !disconnected;
     }
 
     /** The connection to the member broke. */
-    void lost(long nowNanos) {
-        lost = true;
-        lostNanos = nowNanos;
+    void onDisconnected(long nowNanos) {
+        disconnected = true;
+        disconnectedAtNanos = nowNanos;
     }
 
     /** The member answered a ping; one from before the connection broke proves nothing. */
-    void answered(long askedAtNanos) {
-        if (lost && askedAtNanos - lostNanos >= 0) {
-            lost = false;
+    void onPingReply(long pingSentAtNanos) {
+        if (disconnected && pingSentAtNanos - disconnectedAtNanos >= 0) {
+            disconnected = false;
         }
     }
 
-    boolean isLost() {
-        return lost;
+    boolean isDisconnected() {
+        return disconnected;
     }
 
     int load() {
         return load;
     }
 
-    void load(int told) {
-        load = told;
+    void setLoad(int reportedLoad) {
+        load = reportedLoad;
     }
 
     /**
@@ -86,11 +86,12 @@ final class MemberLiveness {
      */
     @SuppressWarnings("EnumOrdinal") // append only, as the wire wants it
     long fingerprint() {
-        long z = nameHash + (rumour.incarnation() * 4 + rumour.state().ordinal() + 1) * GOLDEN;
+        long z =
+                nameHash + (rumour.incarnation() * 4 + rumour.state().ordinal() + 1) * GOLDEN_GAMMA;
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
         z = (z ^ (z >>> 27)) * 0x94D049BB133111EBL;
         return z ^ (z >>> 31);
     }
 
-    private static final long GOLDEN = 0x9E3779B97F4A7C15L;
+    private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
 }

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 final class PendingPings {
 
     /** The most of them. */
-    static final int LIMIT = 256;
+    static final int MAX_PENDING = 256;
 
     private final long timeoutNanos;
-    private final Map<Long, Sent> open = new LinkedHashMap<>();
+    private final Map<Long, SentPing> pingsById = new LinkedHashMap<>();
 
     /** The request of another node on whose behalf a ping was sent. */
-    record Errand(NodeId asker, long id) {}
+    record RelayRequest(NodeId requester, long id) {}
 
     /** A ping in flight. */
-    record Sent(MemberLiveness target, long atNanos, @Nullable Errand errand) {}
+    record SentPing(MemberLiveness target, long sentAtNanos, @Nullable RelayRequest relayRequest) {}
 
     /**
      * @param timeoutNanos after which an answer is of no use any more
@@ -29,32 +29,33 @@ final class PendingPings {
     }
 
     /** Whether there is room for one more, after the oldest ones were given up. */
-    boolean hasRoom(long nowNanos) {
-        Iterator<Sent> oldest = open.values().iterator();
-        while (oldest.hasNext() && nowNanos - oldest.next().atNanos() > timeoutNanos) {
-            oldest.remove();
+    boolean hasCapacity(long nowNanos) {
+        Iterator<SentPing> oldestFirst = pingsById.values().iterator();
+        while (oldestFirst.hasNext()
+                && nowNanos - oldestFirst.next().sentAtNanos() > timeoutNanos) {
+            oldestFirst.remove();
         }
-        return open.size() < LIMIT;
+        return pingsById.size() < MAX_PENDING;
     }
 
-    void add(long id, Sent ping) {
-        open.put(id, ping);
+    void add(long id, SentPing ping) {
+        pingsById.put(id, ping);
     }
 
     boolean contains(long id) {
-        return open.containsKey(id);
+        return pingsById.containsKey(id);
     }
 
     /** Takes the ping that this member answers by its id, or null if there is none. */
-    @Nullable Sent answered(NodeId from, long id) {
-        Sent sent = open.get(id);
-        if (sent == null || !sent.target().member().equals(from)) {
+    @Nullable SentPing remove(NodeId from, long id) {
+        SentPing ping = pingsById.get(id);
+        if (ping == null || !ping.target().member().equals(from)) {
             return null;
         }
-        return open.remove(id);
+        return pingsById.remove(id);
     }
 
     int size() {
-        return open.size();
+        return pingsById.size();
     }
 }

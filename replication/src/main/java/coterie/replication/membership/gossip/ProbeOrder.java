@@ -16,32 +16,32 @@ final class ProbeOrder {
 
     private final List<MemberLiveness> order;
     private final RandomGenerator random;
-    private int next;
+    private int nextIndex;
 
     ProbeOrder(List<MemberLiveness> members, RandomGenerator random) {
         this.order = new ArrayList<>(members);
         this.random = random;
-        this.next = order.size();
+        this.nextIndex = order.size();
     }
 
     /**
      * From now on these are the members, whatever they were before. New ones come somewhere in what
      * is left of the present round.
      */
-    void membersAre(List<MemberLiveness> members) {
-        Set<MemberLiveness> kept = Collections.newSetFromMap(new IdentityHashMap<>());
-        kept.addAll(members);
+    void setMembers(List<MemberLiveness> members) {
+        Set<MemberLiveness> newMembers = Collections.newSetFromMap(new IdentityHashMap<>());
+        newMembers.addAll(members);
         for (int i = order.size() - 1; i >= 0; i--) {
-            if (!kept.remove(order.get(i))) {
+            if (!newMembers.remove(order.get(i))) {
                 order.remove(i);
-                if (i < next) {
-                    next--;
+                if (i < nextIndex) {
+                    nextIndex--;
                 }
             }
         }
         for (MemberLiveness member : members) {
-            if (kept.contains(member)) {
-                order.add(random.nextInt(next, order.size() + 1), member);
+            if (newMembers.contains(member)) {
+                order.add(random.nextInt(nextIndex, order.size() + 1), member);
             }
         }
     }
@@ -49,13 +49,13 @@ final class ProbeOrder {
     /** The next one that is not dead, or null if there is none. */
     @Nullable MemberLiveness next() {
         for (int tried = 0; tried < order.size(); tried++) {
-            if (next == order.size()) {
+            if (nextIndex == order.size()) {
                 shuffle();
-                next = 0;
+                nextIndex = 0;
             }
-            MemberLiveness standing = order.get(next++);
-            if (!standing.isDead()) {
-                return standing;
+            MemberLiveness liveness = order.get(nextIndex++);
+            if (!liveness.isDead()) {
+                return liveness;
             }
         }
         return null;
@@ -64,13 +64,13 @@ final class ProbeOrder {
     /**
      * Some that can be reached and are not this one, at random: as many as asked for, if there are.
      */
-    List<MemberLiveness> some(int count, @Nullable MemberLiveness but) {
+    List<MemberLiveness> randomHealthyMembers(int count, @Nullable MemberLiveness excluded) {
         List<MemberLiveness> chosen = new ArrayList<>(count);
         int start = order.isEmpty() ? 0 : random.nextInt(order.size());
         for (int i = 0; i < order.size() && chosen.size() < count; i++) {
-            MemberLiveness standing = order.get((start + i) % order.size());
-            if (standing != but && standing.isIntact()) {
-                chosen.add(standing);
+            MemberLiveness liveness = order.get((start + i) % order.size());
+            if (liveness != excluded && liveness.isHealthy()) {
+                chosen.add(liveness);
             }
         }
         return chosen;
@@ -79,10 +79,10 @@ final class ProbeOrder {
     /** Fisher and Yates. */
     private void shuffle() {
         for (int i = order.size() - 1; i > 0; i--) {
-            int other = random.nextInt(i + 1);
-            MemberLiveness standing = order.get(i);
-            order.set(i, order.get(other));
-            order.set(other, standing);
+            int swapIndex = random.nextInt(i + 1);
+            MemberLiveness liveness = order.get(i);
+            order.set(i, order.get(swapIndex));
+            order.set(swapIndex, liveness);
         }
     }
 }

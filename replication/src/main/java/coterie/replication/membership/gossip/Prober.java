@@ -21,26 +21,26 @@ import org.jspecify.annotations.Nullable;
 final class Prober {
 
     /** How many intervals a late answer may be of use: as far as bad health stretches one. */
-    private static final int TIMEOUT_INTERVALS = 1 + GossipSettings.WORST_HEALTH;
+    private static final int PING_EXPIRY_INTERVALS = 1 + GossipSettings.MAX_HEALTH_SCORE;
 
     /** A relay says after so many tenths of the time for a direct probe that it got no answer. */
-    private static final int NACK_TENTHS = 8;
+    private static final int NACK_DELAY_TENTHS = 8;
 
     private final GossipSettings settings;
     private final GossipPort port;
-    private final LivenessTable standings;
+    private final LivenessTable livenessTable;
     private final LocalHealth health;
     private final ProbeOrder order;
     private final PendingPings pings;
-    private @Nullable Probe current;
+    private @Nullable Probe currentProbe;
     private long sequence;
 
     private static final class Probe {
         private final MemberLiveness target;
         private final long id;
-        private final Set<NodeId> silentRelays = new TreeSet<>();
+        private final Set<NodeId> pendingRelays = new TreeSet<>();
         private boolean hasRelays;
-        private boolean answered;
+        private boolean acknowledged;
 
         Probe(MemberLiveness target, long id) {
             this.target = target;
@@ -48,112 +48,126 @@ final class Prober {
         }
     }
 
-    Prober(GossipSettings settings, GossipPort port, LivenessTable standings, LocalHealth health) {
+    Prober(
+            GossipSettings settings,
+            GossipPort port,
+            LivenessTable livenessTable,
+            LocalHealth health) {
         this.settings = settings;
         this.port = port;
-        this.standings = standings;
+        this.livenessTable = livenessTable;
         this.health = health;
-        this.order = new ProbeOrder(standings.others(), port.random());
-        this.pings = new PendingPings(TIMEOUT_INTERVALS * settings.probeIntervalNanos());
+        this.order = new ProbeOrder(livenessTable.peers(), port.random());
+        this.pings = new PendingPings(PING_EXPIRY_INTERVALS * settings.probeIntervalNanos());
         // Ids of this process must not be taken for those of its predecessor.
         this.sequence = port.random().nextLong() >>> (Message.SHARD_BITS + 2);
     }
 
     /** The members are others than before: whom it just probes may be gone. */
-    void membersChanged() {
-        order.membersAre(standings.others());
-        if (current != null && !standings.knows(current.target)) {
-            current = null;
+    void onMembersChanged() {
+        order.setMembers(livenessTable.peers());
+        if (currentProbe != null && !livenessTable.contains(currentProbe.target)) {
+            currentProbe = null;
         }
     }
 
     /** Probes on and on, after it has shown itself to some. */
     void start() {
-        showItself();
-        port.after(port.random().nextLong(settings.probeIntervalNanos()), this::turn);
+        announceAlive();
+        port.schedule(port.random().nextLong(settings.probeIntervalNanos()), this::probeNextMember);
     }
 
-    private void turn() {
-        conclude();
-        long intervalNanos = health.stretched(settings.probeIntervalNanos());
+    private void probeNextMember() {
+        finishProbe();
+        long intervalNanos = health.scaleInterval(settings.probeIntervalNanos());
         MemberLiveness target = order.next();
         if (target != null) {
             Probe probe = new Probe(target, ping(target, null));
-            current = probe;
-            port.after(intervalNanos / GossipSettings.DIRECT_SHARE, () -> askOthers(probe));
+            currentProbe = probe;
+            port.schedule(
+                    intervalNanos / GossipSettings.DIRECT_PROBE_TIMEOUT_DIVISOR,
+                    () -> probeIndirectly(probe));
         }
-        callOneOfTheDead();
-        port.after(intervalNanos, this::turn);
+        pingRandomDeadMember();
+        port.schedule(intervalNanos, this::probeNextMember);
     }
 
     /** The interval of the probe is over. */
-    private void conclude() {
-        Probe probe = current;
-        current = null;
-        if (probe != null && !probe.answered) {
+    private void finishProbe() {
+        Probe probe = currentProbe;
+        currentProbe = null;
+        if (probe != null && !probe.acknowledged) {
             // Where nobody else is left to ask, a broken connection explains the silence well
             // enough.
-            boolean alone = !probe.hasRelays && !probe.target.isLost();
-            health.lower(alone ? 1 : probe.silentRelays.size());
-            standings.suspect(probe.target);
+            boolean failedWithoutRelays = !probe.hasRelays && !probe.target.isDisconnected();
+            health.degrade(failedWithoutRelays ? 1 : probe.pendingRelays.size());
+            livenessTable.suspect(probe.target);
         }
     }
 
-    private void askOthers(Probe probe) {
-        if (probe.answered || probe != current) {
+    private void probeIndirectly(Probe probe) {
+        if (probe.acknowledged || probe != currentProbe) {
             return;
         }
-        List<MemberLiveness> relays = order.some(GossipSettings.RELAYS, probe.target);
+        List<MemberLiveness> relays =
+                order.randomHealthyMembers(GossipSettings.INDIRECT_PROBE_RELAYS, probe.target);
         for (MemberLiveness relay : relays) {
-            NodeId other = relay.member();
+            NodeId relayId = relay.member();
             probe.hasRelays = true;
-            probe.silentRelays.add(other);
+            probe.pendingRelays.add(relayId);
             port.send(
-                    other,
+                    relayId,
                     new Gossip.PingRequest(
-                            probe.id, port.epoch(), probe.target.member(), standings.tell(other)));
+                            probe.id,
+                            port.epoch(),
+                            probe.target.member(),
+                            livenessTable.takeRumoursFor(relayId)));
         }
     }
 
     /** A dead member is no trouble to anybody, but somebody should see it rise. */
-    private void callOneOfTheDead() {
-        NavigableSet<NodeId> dead = standings.dead();
+    private void pingRandomDeadMember() {
+        NavigableSet<NodeId> dead = livenessTable.deadMembers();
         if (!dead.isEmpty()) {
             int skip = port.random().nextInt(dead.size());
             NodeId chosen = dead.stream().skip(skip).findFirst().orElseThrow();
-            greet(chosen);
+            pingNow(chosen);
         }
     }
 
     /** Pings a member outside of its turn. */
-    void greet(NodeId member) {
-        MemberLiveness standing = standings.of(member);
-        if (standing != null) {
-            ping(standing, null);
+    void pingNow(NodeId member) {
+        MemberLiveness liveness = livenessTable.get(member);
+        if (liveness != null) {
+            ping(liveness, null);
         }
     }
 
     /** Some member that can be reached, or null if there is none. */
-    @Nullable NodeId anybody() {
-        List<MemberLiveness> some = order.some(1, null);
-        return some.isEmpty() ? null : some.getFirst().member();
+    @Nullable NodeId randomHealthyMember() {
+        List<MemberLiveness> candidates = order.randomHealthyMembers(1, null);
+        return candidates.isEmpty() ? null : candidates.getFirst().member();
     }
 
     /**
      * Shows some others at once that this node is there. A slow one sends little of its own accord,
      * and its refutation must be heard before a suspicion runs out.
      */
-    void showItself() {
-        order.some(GossipSettings.WITNESSES, null).forEach(witness -> ping(witness, null));
+    void announceAlive() {
+        order.randomHealthyMembers(GossipSettings.ANNOUNCE_FANOUT, null)
+                .forEach(peer -> ping(peer, null));
     }
 
-    private long ping(MemberLiveness target, PendingPings.@Nullable Errand errand) {
+    private long ping(MemberLiveness target, PendingPings.@Nullable RelayRequest relayRequest) {
         long id = nextId();
-        if (pings.hasRoom(port.nanos())) {
-            pings.add(id, new PendingPings.Sent(target, port.nanos(), errand));
+        if (pings.hasCapacity(port.nanos())) {
+            pings.add(id, new PendingPings.SentPing(target, port.nanos(), relayRequest));
         }
         NodeId member = target.member();
-        port.send(member, new Gossip.Ping(id, port.epoch(), port.load(), standings.tell(member)));
+        port.send(
+                member,
+                new Gossip.Ping(
+                        id, port.epoch(), port.load(), livenessTable.takeRumoursFor(member)));
         return id;
     }
 
@@ -163,67 +177,73 @@ final class Prober {
     }
 
     /** Takes a member's answer; returns when it was asked for, or null if it was not. */
-    @Nullable Long answered(NodeId from, Gossip.Pong pong) {
-        PendingPings.Sent ping = pings.answered(from, pong.id());
+    @Nullable Long onPong(NodeId from, Gossip.Pong pong) {
+        PendingPings.SentPing ping = pings.remove(from, pong.id());
         if (ping == null) {
             return null;
         }
-        if (!standings.knows(ping.target())) {
+        if (!livenessTable.contains(ping.target())) {
             return null;
         }
-        standings.answered(ping.target(), ping.atNanos());
-        PendingPings.Errand errand = ping.errand();
-        if (errand != null) {
-            relay(errand, true);
+        livenessTable.onPingReply(ping.target(), ping.sentAtNanos());
+        PendingPings.RelayRequest relayRequest = ping.relayRequest();
+        if (relayRequest != null) {
+            sendRelayResult(relayRequest, true);
         }
-        succeeded(pong.id());
-        return ping.atNanos();
+        acknowledgeProbe(pong.id());
+        return ping.sentAtNanos();
     }
 
-    private boolean succeeded(long id) {
-        Probe probe = current;
-        if (probe == null || probe.id != id || probe.answered) {
+    private boolean acknowledgeProbe(long id) {
+        Probe probe = currentProbe;
+        if (probe == null || probe.id != id || probe.acknowledged) {
             return false;
         }
-        probe.answered = true;
-        health.raise();
+        probe.acknowledged = true;
+        health.improve();
         return true;
     }
 
     /** Pings a member for somebody who got no answer of it. */
-    void relay(NodeId asker, Gossip.PingRequest request) {
-        MemberLiveness target = standings.of(request.target());
-        if (target == null || !pings.hasRoom(port.nanos())) {
-            port.happened(Event.RELAY_REFUSED);
+    void relay(NodeId requester, Gossip.PingRequest request) {
+        MemberLiveness target = livenessTable.get(request.target());
+        if (target == null || !pings.hasCapacity(port.nanos())) {
+            port.recordEvent(Event.RELAY_REFUSED);
             return;
         }
-        port.happened(Event.PROBE_RELAYED);
-        PendingPings.Errand errand = new PendingPings.Errand(asker, request.id());
-        long id = ping(target, errand);
-        long direct = settings.probeIntervalNanos() / GossipSettings.DIRECT_SHARE;
-        port.after(
-                direct * NACK_TENTHS / 10,
+        port.recordEvent(Event.PROBE_RELAYED);
+        PendingPings.RelayRequest relayRequest =
+                new PendingPings.RelayRequest(requester, request.id());
+        long id = ping(target, relayRequest);
+        long directTimeoutNanos =
+                settings.probeIntervalNanos() / GossipSettings.DIRECT_PROBE_TIMEOUT_DIVISOR;
+        port.schedule(
+                directTimeoutNanos * NACK_DELAY_TENTHS / 10,
                 () -> {
                     if (pings.contains(id)) {
-                        relay(errand, false);
+                        sendRelayResult(relayRequest, false);
                     }
                 });
     }
 
-    private void relay(PendingPings.Errand errand, boolean reached) {
-        NodeId asker = errand.asker();
+    private void sendRelayResult(PendingPings.RelayRequest relayRequest, boolean reached) {
+        NodeId requester = relayRequest.requester();
         port.send(
-                asker,
-                new Gossip.Relayed(errand.id(), port.epoch(), reached, standings.tell(asker)));
+                requester,
+                new Gossip.PingResult(
+                        relayRequest.id(),
+                        port.epoch(),
+                        reached,
+                        livenessTable.takeRumoursFor(requester)));
     }
 
     /** Takes what came of a probe through somebody else. */
-    void relayed(NodeId from, Gossip.Relayed relayed) {
-        Probe probe = current;
-        if (probe != null && probe.id == relayed.id()) {
-            probe.silentRelays.remove(from);
-            if (relayed.reached() && succeeded(relayed.id())) {
-                port.happened(Event.INDIRECT_PROBE_SAVED);
+    void onRelayReply(NodeId from, Gossip.PingResult reply) {
+        Probe probe = currentProbe;
+        if (probe != null && probe.id == reply.id()) {
+            probe.pendingRelays.remove(from);
+            if (reply.reached() && acknowledgeProbe(reply.id())) {
+                port.recordEvent(Event.INDIRECT_PROBE_SUCCEEDED);
             }
         }
     }

@@ -21,53 +21,54 @@ import org.jspecify.annotations.Nullable;
 final class RumourQueue {
 
     /** By how often they were told; among equals the one that waits longest is first. */
-    private final List<SequencedSet<Rumour>> byTellings = new ArrayList<>();
+    private final List<SequencedSet<Rumour>> byTransmitCount = new ArrayList<>();
 
     // Asked by name only; nobody walks through it.
     private final Map<NodeId, List<Rumour>> byMember = new HashMap<>();
 
     /**
-     * @param tellings how often each rumour is told, at least once
+     * @param transmitLimit how often each rumour is told, at least once
      */
-    RumourQueue(int tellings) {
-        tellEach(tellings);
+    RumourQueue(int transmitLimit) {
+        setTransmitLimit(transmitLimit);
     }
 
     /**
      * From now on each rumour is told so often; those that were told as often already are
      * forgotten.
      *
-     * @param tellings at least once
+     * @param transmitLimit at least once
      */
-    void tellEach(int tellings) {
-        while (byTellings.size() < tellings) {
-            byTellings.add(new LinkedHashSet<>());
+    void setTransmitLimit(int transmitLimit) {
+        while (byTransmitCount.size() < transmitLimit) {
+            byTransmitCount.add(new LinkedHashSet<>());
         }
-        while (byTellings.size() > tellings) {
-            byTellings.removeLast().forEach(this::forget);
+        while (byTransmitCount.size() > transmitLimit) {
+            byTransmitCount.removeLast().forEach(this::discard);
         }
     }
 
     /** Forgets all that was to be told of the member. */
-    void forget(NodeId member) {
-        List<Rumour> ofMember = byMember.remove(member);
-        if (ofMember != null) {
-            byTellings.forEach(level -> ofMember.forEach(level::remove));
+    void discard(NodeId member) {
+        List<Rumour> memberRumours = byMember.remove(member);
+        if (memberRumours != null) {
+            byTransmitCount.forEach(rumours -> memberRumours.forEach(rumours::remove));
         }
     }
 
     /** Has the rumour told, in place of older ones of its member. */
     void add(Rumour rumour) {
-        List<Rumour> ofMember = byMember.computeIfAbsent(rumour.member(), _ -> new ArrayList<>(1));
-        ofMember.removeIf(other -> {
-            boolean settled = rumour.isNewerThan(other) || rumour.equals(other);
-            if (settled) {
-                byTellings.forEach(level -> level.remove(other));
+        List<Rumour> memberRumours =
+                byMember.computeIfAbsent(rumour.member(), _ -> new ArrayList<>(1));
+        memberRumours.removeIf(other -> {
+            boolean isSuperseded = rumour.isNewerThan(other) || rumour.equals(other);
+            if (isSuperseded) {
+                byTransmitCount.forEach(rumours -> rumours.remove(other));
             }
-            return settled;
+            return isSuperseded;
         });
-        ofMember.add(rumour);
-        byTellings.getFirst().add(rumour);
+        memberRumours.add(rumour);
+        byTransmitCount.getFirst().add(rumour);
     }
 
     /** The rumours for the next message, and whether more were waiting than fit. */
@@ -76,67 +77,68 @@ final class RumourQueue {
     /**
      * Takes what the next message tells.
      *
-     * @param first told in any case, before all else
+     * @param priorityRumour told in any case, before all else
      * @param maxBytes how many bytes it all takes at most
      */
-    Batch take(@Nullable Rumour first, int maxBytes) {
-        List<Rumour> told = new ArrayList<>();
-        int left = maxBytes;
-        if (first != null) {
-            told.add(first);
-            left -= maxBytes(first);
+    Batch take(@Nullable Rumour priorityRumour, int maxBytes) {
+        List<Rumour> batch = new ArrayList<>();
+        int remainingBytes = maxBytes;
+        if (priorityRumour != null) {
+            batch.add(priorityRumour);
+            remainingBytes -= maxEncodedBytes(priorityRumour);
         }
-        int[] taken = new int[byTellings.size()];
+        int[] takenCounts = new int[byTransmitCount.size()];
         boolean full = false;
-        for (int level = 0; level < taken.length && !full; level++) {
-            for (Rumour next : byTellings.get(level)) {
-                boolean repeats = next.equals(first);
-                int bytes = repeats ? 0 : maxBytes(next);
-                if (bytes > left) {
+        for (int transmitCount = 0; transmitCount < takenCounts.length && !full; transmitCount++) {
+            for (Rumour rumour : byTransmitCount.get(transmitCount)) {
+                boolean isAlreadyIncluded = rumour.equals(priorityRumour);
+                int bytes = isAlreadyIncluded ? 0 : maxEncodedBytes(rumour);
+                if (bytes > remainingBytes) {
                     full = true;
                     break;
                 }
-                left -= bytes;
-                taken[level]++;
-                if (!repeats) {
-                    told.add(next);
+                remainingBytes -= bytes;
+                takenCounts[transmitCount]++;
+                if (!isAlreadyIncluded) {
+                    batch.add(rumour);
                 }
             }
         }
         // Those told most first, or one would be counted twice.
-        for (int level = taken.length - 1; level >= 0; level--) {
-            for (int i = 0; i < taken[level]; i++) {
-                advance(level);
+        for (int transmitCount = takenCounts.length - 1; transmitCount >= 0; transmitCount--) {
+            for (int i = 0; i < takenCounts[transmitCount]; i++) {
+                countTransmission(transmitCount);
             }
         }
-        return new Batch(told, full);
+        return new Batch(batch, full);
     }
 
-    private void advance(int level) {
-        Rumour told = byTellings.get(level).removeFirst();
-        if (level + 1 < byTellings.size()) {
-            byTellings.get(level + 1).add(told);
+    private void countTransmission(int transmitCount) {
+        Rumour rumour = byTransmitCount.get(transmitCount).removeFirst();
+        if (transmitCount + 1 < byTransmitCount.size()) {
+            byTransmitCount.get(transmitCount + 1).add(rumour);
         } else {
-            forget(told);
+            discard(rumour);
         }
     }
 
-    private void forget(Rumour told) {
-        List<Rumour> ofMember = byMember.get(told.member());
-        if (ofMember != null && ofMember.remove(told) && ofMember.isEmpty()) {
-            byMember.remove(told.member());
+    private void discard(Rumour rumour) {
+        List<Rumour> memberRumours = byMember.get(rumour.member());
+        if (memberRumours != null && memberRumours.remove(rumour) && memberRumours.isEmpty()) {
+            byMember.remove(rumour.member());
         }
     }
 
     /** How many bytes a rumour takes in a message, at most: a state, two names, a number. */
-    static int maxBytes(Rumour rumour) {
-        int incarnation =
+    static int maxEncodedBytes(Rumour rumour) {
+        int incarnationBytes =
                 Math.ceilDiv(Long.SIZE - Long.numberOfLeadingZeros(rumour.incarnation() | 1), 7);
-        int by = rumour.state() == Rumour.State.ALIVE ? 0 : 1 + rumour.by().value().length();
-        return 1 + 1 + rumour.member().value().length() + incarnation + by;
+        int reporterBytes =
+                rumour.state() == Rumour.State.ALIVE ? 0 : 1 + rumour.reporter().value().length();
+        return 1 + 1 + rumour.member().value().length() + incarnationBytes + reporterBytes;
     }
 
     int size() {
-        return byTellings.stream().mapToInt(SequencedSet::size).sum();
+        return byTransmitCount.stream().mapToInt(SequencedSet::size).sum();
     }
 }

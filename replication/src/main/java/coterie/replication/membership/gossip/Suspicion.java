@@ -12,53 +12,58 @@ import java.util.TreeSet;
  */
 final class Suspicion {
 
-    private final long beganNanos;
-    private final long shortestNanos;
-    private final long longestNanos;
-    private final int needed;
+    private final long startNanos;
+    private final long minTimeoutNanos;
+    private final long maxTimeoutNanos;
+    private final int requiredConfirmations;
     private final Set<NodeId> accusers = new TreeSet<>();
 
     private Suspicion(
-            long beganNanos, long shortestNanos, long longestNanos, int needed, NodeId accuser) {
-        this.beganNanos = beganNanos;
-        this.shortestNanos = shortestNanos;
-        this.longestNanos = longestNanos;
-        this.needed = needed;
+            long startNanos,
+            long minTimeoutNanos,
+            long maxTimeoutNanos,
+            int requiredConfirmations,
+            NodeId accuser) {
+        this.startNanos = startNanos;
+        this.minTimeoutNanos = minTimeoutNanos;
+        this.maxTimeoutNanos = maxTimeoutNanos;
+        this.requiredConfirmations = requiredConfirmations;
         accusers.add(accuser);
     }
 
     /**
      * A suspicion that begins now.
      *
-     * @param members of the cluster, both the suspect and this node among them. Where they are too
-     *     few to confirm anything the time-out is the shortest.
+     * @param memberCount of the cluster, both the suspect and this node among them. Where they are
+     *     too few to confirm anything the time-out is the shortest.
      */
-    static Suspicion begin(GossipSettings settings, int members, long nowNanos, NodeId accuser) {
-        double intervals = GossipSettings.SUSPICION_INTERVALS + Math.log10(members);
-        long shortest = (long) (settings.probeIntervalNanos() * intervals);
-        int needed = settings.confirmations();
-        return members - 2 < needed
-                ? new Suspicion(nowNanos, shortest, shortest, 0, accuser)
+    static Suspicion begin(
+            GossipSettings settings, int memberCount, long nowNanos, NodeId accuser) {
+        double intervals = GossipSettings.SUSPICION_INTERVALS + Math.log10(memberCount);
+        long minTimeoutNanos = (long) (settings.probeIntervalNanos() * intervals);
+        int requiredConfirmations = settings.confirmations();
+        return memberCount - 2 < requiredConfirmations
+                ? new Suspicion(nowNanos, minTimeoutNanos, minTimeoutNanos, 0, accuser)
                 : new Suspicion(
                         nowNanos,
-                        shortest,
-                        GossipSettings.SUSPICION_STRETCH * shortest,
-                        needed,
+                        minTimeoutNanos,
+                        GossipSettings.MAX_SUSPICION_MULTIPLIER * minTimeoutNanos,
+                        requiredConfirmations,
                         accuser);
     }
 
     /** Adds an accuser. False if it is known, or enough have spoken. */
     boolean confirm(NodeId accuser) {
-        return accusers.size() <= needed && accusers.add(accuser);
+        return accusers.size() <= requiredConfirmations && accusers.add(accuser);
     }
 
     /** When the suspect counts as dead, by the clock that gave the beginning. */
     long deadlineNanos() {
-        if (needed == 0) {
-            return beganNanos + shortestNanos;
+        if (requiredConfirmations == 0) {
+            return startNanos + minTimeoutNanos;
         }
-        double share = Math.log(accusers.size()) / Math.log(needed + 1.0);
-        long timeout = longestNanos - (long) ((longestNanos - shortestNanos) * share);
-        return beganNanos + Math.max(shortestNanos, timeout);
+        double fraction = Math.log(accusers.size()) / Math.log(requiredConfirmations + 1.0);
+        long timeout = maxTimeoutNanos - (long) ((maxTimeoutNanos - minTimeoutNanos) * fraction);
+        return startNanos + Math.max(minTimeoutNanos, timeout);
     }
 }

@@ -54,7 +54,7 @@ public record ClusterMetadata(
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
         buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
         // No command sets this version: it begins with the first use of one of its features.
-        if (id != null || strong.hasCopies() || !credentials.isEmpty()) {
+        if (id != null || strong.hasReplicaCount() || !credentials.isEmpty()) {
             version = version.max(ClusterVersion.V0_2);
         }
     }
@@ -97,48 +97,60 @@ public record ClusterMetadata(
     }
 
     /** The same metadata with at least this version. */
-    public ClusterMetadata upgradedTo(ClusterVersion least) {
+    public ClusterMetadata upgradedTo(ClusterVersion minimum) {
         return new ClusterMetadata(
-                membership, addresses, buckets, id, strong, credentials, lease, version.max(least));
+                membership,
+                addresses,
+                buckets,
+                id,
+                strong,
+                credentials,
+                lease,
+                version.max(minimum));
     }
 
     /** What comes of a command. */
     public CommandResult apply(Command command) {
         return switch (command) {
-            case Command.Begin begin -> begin(begin);
-            case Command.SetMember set -> reshape(List.of(set));
-            case Command.SetMembers set -> reshape(set.each());
+            case Command.Begin begin -> beginRingChange(begin);
+            case Command.SetMember set -> changeWeightsOrZones(List.of(set));
+            case Command.SetMembers set -> changeWeightsOrZones(set.each());
             case Command.SetLease set -> set(set);
             case Command.Upgrade upgrade -> upgrade(upgrade);
-            case Command.Advance advance -> advance(advance);
-            case Command.Cancel _ -> settle(membership.cancel(), addresses);
+            case Command.Advance advance -> advanceRingChange(advance);
+            case Command.Cancel _ -> applyRingChangeResult(membership.cancel(), addresses);
             case Command.SetBucket set -> set(set);
-            case Command.RemoveBucket remove -> remove(remove);
+            case Command.RemoveBucket remove -> removeBucket(remove);
             case Command.Dropped dropped ->
-                    with(membership.dropped(dropped.member(), dropped.since()), addresses);
-            case Command.Relocate relocate -> relocate(relocate);
-            case Command.NewGeneration on ->
-                    withNewFeeds(on.epoch()).with(membership.goingOnAt(on.epoch()), addresses);
-            case Command.Identify identify -> identify(identify.id());
+                    with(
+                            membership.withDropCompleted(dropped.member(), dropped.since()),
+                            addresses);
+            case Command.Relocate relocate -> changeAddress(relocate);
+            case Command.NewGeneration generation ->
+                    withNewFeeds(generation.epoch())
+                            .with(membership.skipToEpoch(generation.epoch()), addresses);
+            case Command.Identify identify -> setClusterId(identify.id());
             case Command.SetDisk set -> set(set);
-            case Command.SetStrongCopies set -> with(membership, strong.withCopies(set.copies()));
+            case Command.SetStrongCopies set ->
+                    with(membership, strong.withReplicaCount(set.copies()));
             case Command.AcceptLoss accept -> acceptLoss(accept.at());
-            case Command.AddCredential add -> add(add.credential());
-            case Command.RevokeCredential revoke -> revoke(revoke.name());
+            case Command.AddCredential add -> addCredential(add.credential());
+            case Command.RevokeCredential revoke -> revokeCredential(revoke.name());
         };
     }
 
     /** A restored or recovered cluster may lack writes that consumers have seen. */
     private ClusterMetadata withNewFeeds(Epoch epoch) {
         TreeMap<String, BucketProperties> renewed = new TreeMap<>(buckets);
-        renewed.replaceAll((_, one) ->
-                one.withFeed(one.changesMillis(), (one.feedId() + 2 * epoch.value()) | 1));
+        renewed.replaceAll((_, properties) ->
+                properties.withFeed(
+                        properties.changesMillis(), (properties.feedId() + 2 * epoch.value()) | 1));
         return new ClusterMetadata(
                 membership, addresses, renewed, id, strong, credentials, lease, version);
     }
 
     /** An id is given once: whoever comes second has heard of no other one. */
-    private CommandResult identify(ClusterId wished) {
+    private CommandResult setClusterId(ClusterId proposedId) {
         return id != null
                 ? unchanged()
                 : new CommandResult(
@@ -146,7 +158,7 @@ public record ClusterMetadata(
                                 membership,
                                 addresses,
                                 buckets,
-                                wished,
+                                proposedId,
                                 strong,
                                 credentials,
                                 lease,
@@ -154,21 +166,23 @@ public record ClusterMetadata(
                         null);
     }
 
-    private CommandResult begin(Command.Begin begin) {
+    private CommandResult beginRingChange(Command.Begin begin) {
         MemberAddress address = begin.address();
-        SortedMap<NodeId, MemberAddress> known = addresses;
+        SortedMap<NodeId, MemberAddress> newAddresses = addresses;
         if (address != null) {
-            known = new TreeMap<>(addresses);
-            known.putIfAbsent(begin.change().subject(), address);
+            newAddresses = new TreeMap<>(addresses);
+            newAddresses.putIfAbsent(begin.change().subject(), address);
         }
-        return begin(begin.change(), known);
+        return beginRingChange(begin.change(), newAddresses);
     }
 
-    private CommandResult begin(RingChange change, SortedMap<NodeId, MemberAddress> known) {
-        CommandResult applied = settle(membership.propose(change, largestN()), known);
-        return change instanceof RingChange.Several && applied.rejected() == null
-                ? new CommandResult(applied.state().upgradedTo(ClusterVersion.V0_3), null)
-                : applied;
+    private CommandResult beginRingChange(
+            RingChange change, SortedMap<NodeId, MemberAddress> newAddresses) {
+        CommandResult result =
+                applyRingChangeResult(membership.propose(change, largestN()), newAddresses);
+        return change instanceof RingChange.Several && result.rejection() == null
+                ? new CommandResult(result.state().upgradedTo(ClusterVersion.V0_3), null)
+                : result;
     }
 
     private CommandResult upgrade(Command.Upgrade upgrade) {
@@ -178,33 +192,36 @@ public record ClusterMetadata(
     }
 
     /** The same state with this lease. */
-    public ClusterMetadata with(LeaseMetadata other) {
+    public ClusterMetadata with(LeaseMetadata newLease) {
         return new ClusterMetadata(
-                        membership, addresses, buckets, id, strong, credentials, other, version)
+                        membership, addresses, buckets, id, strong, credentials, newLease, version)
                 .upgradedTo(ClusterVersion.V0_3);
     }
 
     /** A new length starts an epoch, so that the leader can tell who has adopted it. */
-    private CommandResult set(Command.SetLease set) {
-        if (!set.at().equals(membership.epoch())) {
+    private CommandResult set(Command.SetLease command) {
+        if (!command.at().equals(membership.epoch())) {
             return unchanged();
         }
-        if (set.nanos() == lease.heldNanos()) {
-            return new CommandResult(with(new LeaseMetadata(set.nanos(), set.nanos())), null);
+        if (command.nanos() == lease.durationNanos()) {
+            return new CommandResult(
+                    with(new LeaseMetadata(command.nanos(), command.nanos())), null);
         }
         LeaseMetadata next =
-                new LeaseMetadata(set.nanos(), Math.max(set.nanos(), lease.awaitedNanos()));
-        return with(next).with(membership.goingOnAt(set.at().next()), strong);
+                new LeaseMetadata(
+                        command.nanos(), Math.max(command.nanos(), lease.leaderWaitNanos()));
+        return with(next).with(membership.skipToEpoch(command.at().next()), strong);
     }
 
     /** Of somebody unknown nothing is known to keep, and the wish is rejected. */
-    private CommandResult reshape(List<Command.SetMember> each) {
+    private CommandResult changeWeightsOrZones(List<Command.SetMember> commands) {
         List<RingChange> parts = new ArrayList<>();
-        for (Command.SetMember set : each) {
-            Member was = membership.ring().member(set.member()).orElse(Member.of(set.member()));
-            parts.add(new RingChange.Reshape(set.appliedTo(was)));
+        for (Command.SetMember command : commands) {
+            Member current =
+                    membership.ring().member(command.member()).orElse(Member.of(command.member()));
+            parts.add(new RingChange.Reshape(command.appliedTo(current)));
         }
-        return begin(RingChange.of(parts), addresses);
+        return beginRingChange(RingChange.of(parts), addresses);
     }
 
     /** The default counts, too: a bucket whose properties were not set may be in use. */
@@ -216,31 +233,31 @@ public record ClusterMetadata(
         return largest;
     }
 
-    private CommandResult advance(Command.Advance advance) {
+    private CommandResult advanceRingChange(Command.Advance advance) {
         boolean isDue =
-                membership.undertaking() != null && advance.from().equals(membership.epoch());
-        return isDue ? with(membership.advanced(), addresses) : unchanged();
+                membership.pendingChange() != null && advance.from().equals(membership.epoch());
+        return isDue ? with(membership.advance(), addresses) : unchanged();
     }
 
-    private CommandResult set(Command.SetBucket set) {
-        if (!buckets.containsKey(set.bucket()) && buckets.size() >= MAX_BUCKETS) {
+    private CommandResult set(Command.SetBucket command) {
+        if (!buckets.containsKey(command.bucket()) && buckets.size() >= MAX_BUCKETS) {
             return rejected(
                     Reason.CONFLICT,
                     MAX_BUCKETS + " buckets already have properties, which is the limit");
         }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
-        BucketProperties before = bucket(set.bucket());
+        BucketProperties before = bucket(command.bucket());
         // Until the copies are agreed on, a member may run a version whose state has no earlier n.
-        boolean remembers = strong.hasCopies() && !set.forgets();
-        BucketProperties wanted = set.properties();
+        boolean tracksEarlierN = strong.hasReplicaCount() && !command.forgets();
+        BucketProperties requested = command.properties();
         changed.put(
-                set.bucket(),
-                continuingFeed(before, set)
-                        .after(
-                                remembers
+                command.bucket(),
+                continueFeedIfPossible(before, command)
+                        .withEarlierN(
+                                tracksEarlierN
                                         ? before.earlierN().with(before.n())
                                         : ReplicationFactors.NONE));
-        ClusterVersion next = wanted.isExtended() ? version.max(ClusterVersion.V0_3) : version;
+        ClusterVersion next = requested.hasTtlOrFeed() ? version.max(ClusterVersion.V0_3) : version;
         return new CommandResult(
                 new ClusterMetadata(
                         membership, addresses, changed, id, strong, credentials, lease, next),
@@ -251,26 +268,28 @@ public record ClusterMetadata(
      * A lower retention starts a new feed, or a node that has not heard of it would accept a cursor
      * whose tombstones the replicas have purged.
      */
-    private BucketProperties continuingFeed(BucketProperties before, Command.SetBucket set) {
-        long millis = set.properties().changesMillis();
-        if (before.feedId() == 0 || millis < before.changesMillis()) {
-            return set.properties();
+    private BucketProperties continueFeedIfPossible(
+            BucketProperties before, Command.SetBucket command) {
+        long retentionMillis = command.properties().changesMillis();
+        if (before.feedId() == 0 || retentionMillis < before.changesMillis()) {
+            return command.properties();
         }
-        BucketProperties continued = set.properties().withFeed(millis, before.feedId());
-        if (millis == before.changesMillis()) {
+        BucketProperties continued =
+                command.properties().withFeed(retentionMillis, before.feedId());
+        if (retentionMillis == before.changesMillis()) {
             return continued.withOldestCursor(before.oldestCursorMillis());
         }
-        return set.atMillis() != 0 && supports(ClusterVersion.V0_4)
-                ? continued.withOldestCursor(before.oldestCursorAt(set.atMillis()))
-                : set.properties();
+        return command.atMillis() != 0 && supports(ClusterVersion.V0_4)
+                ? continued.withOldestCursor(before.oldestCursorAt(command.atMillis()))
+                : command.properties();
     }
 
     /** Raising the version keeps out releases that ignore this command. */
-    private CommandResult remove(Command.RemoveBucket remove) {
+    private CommandResult removeBucket(Command.RemoveBucket remove) {
         if (!buckets.containsKey(remove.bucket())) {
             return unchanged();
         }
-        TreeMap<String, BucketProperties> left =
+        TreeMap<String, BucketProperties> remainingBuckets =
                 new TreeMap<>(
                         set(new Command.SetBucket(
                                         remove.bucket(),
@@ -278,12 +297,12 @@ public record ClusterMetadata(
                                         remove.forgets()))
                                 .state()
                                 .buckets());
-        left.remove(remove.bucket(), BucketProperties.DEFAULT);
+        remainingBuckets.remove(remove.bucket(), BucketProperties.DEFAULT);
         return new CommandResult(
                 new ClusterMetadata(
                                 membership,
                                 addresses,
-                                left,
+                                remainingBuckets,
                                 id,
                                 strong,
                                 credentials,
@@ -293,7 +312,7 @@ public record ClusterMetadata(
                 null);
     }
 
-    private CommandResult relocate(Command.Relocate relocate) {
+    private CommandResult changeAddress(Command.Relocate relocate) {
         if (!addresses.containsKey(relocate.member())) {
             return rejected(Reason.UNKNOWN_MEMBER, relocate.member() + " is not a member");
         }
@@ -303,62 +322,65 @@ public record ClusterMetadata(
     }
 
     /** A change of the ring that is in progress stays at its step, and begins that again. */
-    private CommandResult set(Command.SetDisk set) {
-        NodeId member = set.member();
+    private CommandResult set(Command.SetDisk command) {
+        NodeId member = command.member();
         if (!membership.states().containsKey(member)) {
             return rejected(Reason.UNKNOWN_MEMBER, member + " is not a member");
         }
         RegisteredDisk before = strong.disks().get(member);
-        if (before != null && before.id() == set.disk()) {
+        if (before != null && before.id() == command.disk()) {
             return unchanged();
         }
         Epoch next = membership.epoch().next();
-        RegisteredDisk disk = new RegisteredDisk(set.disk(), before == null ? null : next);
-        Membership after = before == null ? membership : membership.goingOnAt(next);
+        RegisteredDisk disk = new RegisteredDisk(command.disk(), before == null ? null : next);
+        Membership after = before == null ? membership : membership.skipToEpoch(next);
         return with(after, strong.withDisk(member, disk));
     }
 
     /** A command that comes late would accept a loss of which the operator never heard. */
-    private CommandResult acceptLoss(Epoch at) {
-        if (!at.equals(membership.epoch())) {
+    private CommandResult acceptLoss(Epoch expectedEpoch) {
+        if (!expectedEpoch.equals(membership.epoch())) {
             return rejected(
                     Reason.CONFLICT,
                     "the epoch is "
                             + membership.epoch()
                             + ", not "
-                            + at
+                            + expectedEpoch
                             + "; check the status again");
         }
-        if (!strong.areInUse()) {
+        if (!strong.isInUse()) {
             return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
         }
-        return with(membership.goingOnAt(at.next()), strong.withLossAcceptedAt(at.next()));
+        return with(
+                membership.skipToEpoch(expectedEpoch.next()),
+                strong.withLossAcceptedAt(expectedEpoch.next()));
     }
 
-    private CommandResult add(Credential credential) {
-        SortedMap<String, Credential> more = new TreeMap<>(credentials);
-        if (more.put(credential.name(), credential) != null) {
+    private CommandResult addCredential(Credential credential) {
+        SortedMap<String, Credential> updated = new TreeMap<>(credentials);
+        if (updated.put(credential.name(), credential) != null) {
             return rejected(
                     Reason.CONFLICT,
                     "the name '" + credential.name() + "' is taken; revoke it first");
         }
-        return more.size() > MAX_CREDENTIALS
+        return updated.size() > MAX_CREDENTIALS
                 ? rejected(
                         Reason.CONFLICT,
                         "there are " + MAX_CREDENTIALS + " tokens, which is the limit")
-                : withCredentials(more);
+                : withCredentials(updated);
     }
 
-    private CommandResult revoke(String name) {
-        SortedMap<String, Credential> fewer = new TreeMap<>(credentials);
-        return fewer.remove(name) == null
+    private CommandResult revokeCredential(String name) {
+        SortedMap<String, Credential> updated = new TreeMap<>(credentials);
+        return updated.remove(name) == null
                 ? rejected(Reason.UNKNOWN_MEMBER, "there is no token '" + name + "'")
-                : withCredentials(fewer);
+                : withCredentials(updated);
     }
 
     /** An admin always remains, so the cluster neither locks everybody out nor falls open. */
     private CommandResult withCredentials(SortedMap<String, Credential> next) {
-        if (next.values().stream().noneMatch(one -> one.may(Grant.Role.ADMIN, Grant.ALL))) {
+        if (next.values().stream()
+                .noneMatch(credential -> credential.allows(Grant.Role.ADMIN, Grant.ALL))) {
             return rejected(
                     Reason.CONFLICT,
                     "no token would have the role admin:*; create such a token first");
@@ -369,27 +391,43 @@ public record ClusterMetadata(
                 null);
     }
 
-    private CommandResult settle(RingChangeResult verdict, SortedMap<NodeId, MemberAddress> known) {
-        return switch (verdict) {
-            case RingChangeResult.Accepted accepted -> with(accepted.next(), known);
+    private CommandResult applyRingChangeResult(
+            RingChangeResult result, SortedMap<NodeId, MemberAddress> newAddresses) {
+        return switch (result) {
+            case RingChangeResult.Accepted accepted -> with(accepted.newMembership(), newAddresses);
             case RingChangeResult.Rejected rejected -> new CommandResult(this, rejected);
         };
     }
 
     /** Of those who have gone neither the address nor the disk is kept. */
-    private CommandResult with(Membership next, SortedMap<NodeId, MemberAddress> known) {
-        TreeMap<NodeId, MemberAddress> left = new TreeMap<>(known);
-        left.keySet().removeAll(next.former());
-        StrongKeyMetadata kept = strong.passing(membership, next);
+    private CommandResult with(Membership next, SortedMap<NodeId, MemberAddress> newAddresses) {
+        TreeMap<NodeId, MemberAddress> remainingAddresses = new TreeMap<>(newAddresses);
+        remainingAddresses.keySet().removeAll(next.formerMembers());
+        StrongKeyMetadata newStrongMetadata = strong.afterMembershipChange(membership, next);
         return new CommandResult(
-                new ClusterMetadata(next, left, buckets, id, kept, credentials, lease, version),
+                new ClusterMetadata(
+                        next,
+                        remainingAddresses,
+                        buckets,
+                        id,
+                        newStrongMetadata,
+                        credentials,
+                        lease,
+                        version),
                 null);
     }
 
-    private CommandResult with(Membership next, StrongKeyMetadata terms) {
+    private CommandResult with(Membership next, StrongKeyMetadata newStrongMetadata) {
         return new CommandResult(
                 new ClusterMetadata(
-                        next, addresses, buckets, id, terms, credentials, lease, version),
+                        next,
+                        addresses,
+                        buckets,
+                        id,
+                        newStrongMetadata,
+                        credentials,
+                        lease,
+                        version),
                 null);
     }
 

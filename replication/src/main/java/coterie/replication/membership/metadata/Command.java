@@ -34,19 +34,20 @@ public sealed interface Command {
          *     have this weight or zone
          */
         public SetMember {
-            patched(Member.of(member), weight, zone);
+            withOverrides(Member.of(member), weight, zone);
         }
 
         /** The member as it is wanted. */
-        Member appliedTo(Member was) {
-            return patched(was, weight, zone);
+        Member appliedTo(Member current) {
+            return withOverrides(current, weight, zone);
         }
 
-        private static Member patched(Member was, @Nullable Integer weight, @Nullable String zone) {
+        private static Member withOverrides(
+                Member current, @Nullable Integer weight, @Nullable String zone) {
             return new Member(
-                    was.id(),
-                    zone == null ? was.zone() : zone,
-                    weight == null ? was.weight() : weight);
+                    current.id(),
+                    zone == null ? current.zone() : zone,
+                    weight == null ? current.weight() : weight);
         }
     }
 

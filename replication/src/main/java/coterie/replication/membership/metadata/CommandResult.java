@@ -7,6 +7,6 @@ import org.jspecify.annotations.Nullable;
  * The result of applying a command, which is the same on every node.
  *
  * @param state the metadata after the command
- * @param rejected why the command changed nothing, or null if it was accepted
+ * @param rejection why the command changed nothing, or null if it was accepted
  */
-public record CommandResult(ClusterMetadata state, RingChangeResult.@Nullable Rejected rejected) {}
+public record CommandResult(ClusterMetadata state, RingChangeResult.@Nullable Rejected rejection) {}

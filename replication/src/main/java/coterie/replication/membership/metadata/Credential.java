@@ -22,7 +22,7 @@ public record Credential(String name, String hash, List<Grant> grants) {
 
     public Credential {
         grants = List.copyOf(grants);
-        if (!Key.isName(name)) {
+        if (!Key.isValidName(name)) {
             throw new IllegalArgumentException(
                     "the name '"
                             + name
@@ -36,7 +36,7 @@ public record Credential(String name, String hash, List<Grant> grants) {
         }
     }
 
-    public boolean may(Grant.Role role, String bucket) {
+    public boolean allows(Grant.Role role, String bucket) {
         for (Grant grant : grants) {
             if (grant.allows(role, bucket)) {
                 return true;
@@ -56,7 +56,7 @@ public record Credential(String name, String hash, List<Grant> grants) {
         String name = in.text();
         String hash = in.text();
         List<Grant> grants = new ArrayList<>();
-        for (int left = in.count(1); left > 0; left--) {
+        for (int remaining = in.count(1); remaining > 0; remaining--) {
             grants.add(Grant.parse(in.text()));
         }
         return new Credential(name, hash, grants);

@@ -29,7 +29,7 @@ public record Grant(Role role, String buckets) {
     }
 
     public Grant {
-        if (!Key.isBucket(buckets.replace('*', '-'))) {
+        if (!Key.isClientBucket(buckets.replace('*', '-'))) {
             throw new IllegalArgumentException(
                     "the pattern '"
                             + buckets
@@ -55,29 +55,29 @@ public record Grant(Role role, String buckets) {
                 "the role '" + parts[0] + "' is not read, write or admin");
     }
 
-    public boolean allows(Role needed, String bucket) {
-        return role.compareTo(needed) >= 0 && matches(bucket);
+    public boolean allows(Role required, String bucket) {
+        return role.compareTo(required) >= 0 && matches(bucket);
     }
 
     /** Only the last star is ever tried again, so no pattern takes more than quadratic time. */
     private boolean matches(String bucket) {
-        int star = -1;
-        int starEnd = 0;
-        int inPattern = 0;
-        int inBucket = 0;
-        while (inPattern < buckets.length() || inBucket < bucket.length()) {
-            boolean goesOn = inPattern < buckets.length();
-            if (goesOn && buckets.charAt(inPattern) == '*') {
-                star = inPattern++;
-                starEnd = inBucket;
-            } else if (goesOn
-                    && inBucket < bucket.length()
-                    && buckets.charAt(inPattern) == bucket.charAt(inBucket)) {
-                inPattern++;
-                inBucket++;
-            } else if (star >= 0 && starEnd < bucket.length()) {
-                inPattern = star + 1;
-                inBucket = ++starEnd;
+        int lastStarIndex = -1;
+        int starMatchEnd = 0;
+        int patternIndex = 0;
+        int bucketIndex = 0;
+        while (patternIndex < buckets.length() || bucketIndex < bucket.length()) {
+            boolean hasMorePattern = patternIndex < buckets.length();
+            if (hasMorePattern && buckets.charAt(patternIndex) == '*') {
+                lastStarIndex = patternIndex++;
+                starMatchEnd = bucketIndex;
+            } else if (hasMorePattern
+                    && bucketIndex < bucket.length()
+                    && buckets.charAt(patternIndex) == bucket.charAt(bucketIndex)) {
+                patternIndex++;
+                bucketIndex++;
+            } else if (lastStarIndex >= 0 && starMatchEnd < bucket.length()) {
+                patternIndex = lastStarIndex + 1;
+                bucketIndex = ++starMatchEnd;
             } else {
                 return false;
             }

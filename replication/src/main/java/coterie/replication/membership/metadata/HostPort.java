@@ -42,7 +42,7 @@ public record HostPort(String host, int port) {
     }
 
     /** Whether it stands for all addresses of a machine, at which nobody can be found. */
-    public boolean isEverywhere() {
+    public boolean isWildcard() {
         return host.matches("0\\.0\\.0\\.0|[0:]*:[0:]*");
     }
 

@@ -35,63 +35,64 @@ final class MembershipCodec {
     static void put(Output out, Membership membership) {
         put(out, membership.epoch());
         put(out, membership.ring());
-        PendingRingChange undertaking = membership.undertaking();
-        out.u8(undertaking == null ? 0 : 1);
-        if (undertaking != null) {
-            put(out, undertaking.change());
-            out.u8(undertaking.step().ordinal());
-            put(out, undertaking.isCancelled());
-            put(out, undertaking.next());
+        PendingRingChange pendingChange = membership.pendingChange();
+        out.u8(pendingChange == null ? 0 : 1);
+        if (pendingChange != null) {
+            put(out, pendingChange.change());
+            out.u8(pendingChange.step().ordinal());
+            put(out, pendingChange.isCancelled());
+            put(out, pendingChange.targetRing());
         }
-        out.varint(membership.former().size());
-        membership.former().forEach(id -> out.text(id.value()));
-        out.varint(membership.dropping().size());
+        out.varint(membership.formerMembers().size());
+        membership.formerMembers().forEach(id -> out.text(id.value()));
+        out.varint(membership.pendingDrops().size());
         membership
-                .dropping()
+                .pendingDrops()
                 .forEach((id, since) -> {
                     out.text(id.value());
                     put(out, since);
                 });
     }
 
-    static Membership membership(Input in) throws MalformedException {
+    static Membership readMembership(Input in) throws MalformedException {
         return new Membership(
-                epoch(in),
-                ring(in),
-                in.u8() == 0 ? null : undertaking(in),
-                former(in),
-                dropping(in));
+                readEpoch(in),
+                readRing(in),
+                in.u8() == 0 ? null : readPendingChange(in),
+                readFormerMembers(in),
+                readPendingDrops(in));
     }
 
-    private static @Nullable PendingRingChange undertaking(Input in) throws MalformedException {
+    private static @Nullable PendingRingChange readPendingChange(Input in)
+            throws MalformedException {
         return new PendingRingChange(
-                change(in),
-                MetadataCodec.nth(List.of(PendingRingChange.Step.values()), in.u8()),
-                flag(in),
-                ring(in));
+                readChange(in),
+                MetadataCodec.byOrdinal(List.of(PendingRingChange.Step.values()), in.u8()),
+                readFlag(in),
+                readRing(in));
     }
 
-    private static SortedSet<NodeId> former(Input in) throws MalformedException {
+    private static SortedSet<NodeId> readFormerMembers(Input in) throws MalformedException {
         TreeSet<NodeId> former = new TreeSet<>();
-        for (int left = in.count(1); left > 0; left--) {
+        for (int remaining = in.count(1); remaining > 0; remaining--) {
             former.add(new NodeId(in.text()));
         }
         return former;
     }
 
-    private static SortedMap<NodeId, Epoch> dropping(Input in) throws MalformedException {
-        TreeMap<NodeId, Epoch> dropping = new TreeMap<>();
-        for (int left = in.count(1); left > 0; left--) {
-            dropping.put(new NodeId(in.text()), epoch(in));
+    private static SortedMap<NodeId, Epoch> readPendingDrops(Input in) throws MalformedException {
+        TreeMap<NodeId, Epoch> pendingDrops = new TreeMap<>();
+        for (int remaining = in.count(1); remaining > 0; remaining--) {
+            pendingDrops.put(new NodeId(in.text()), readEpoch(in));
         }
-        return dropping;
+        return pendingDrops;
     }
 
     static void put(Output out, Epoch epoch) {
         out.varint(epoch.value());
     }
 
-    static Epoch epoch(Input in) throws MalformedException {
+    static Epoch readEpoch(Input in) throws MalformedException {
         return new Epoch(in.varint());
     }
 
@@ -99,7 +100,7 @@ final class MembershipCodec {
         out.u8(flag ? 1 : 0);
     }
 
-    private static boolean flag(Input in) throws MalformedException {
+    private static boolean readFlag(Input in) throws MalformedException {
         return in.u8() != 0;
     }
 
@@ -107,22 +108,22 @@ final class MembershipCodec {
     private static void put(Output out, Ring ring) {
         put(out, ring.epoch());
         out.varint(ring.members().size());
-        TreeMap<NodeId, Integer> places = new TreeMap<>();
+        TreeMap<NodeId, Integer> memberIndexes = new TreeMap<>();
         for (Member member : ring.members()) {
-            places.put(member.id(), places.size());
+            memberIndexes.put(member.id(), memberIndexes.size());
             put(out, member);
         }
         out.varint(ring.owners().size());
         for (NodeId owner : ring.owners()) {
-            out.varint(places.getOrDefault(owner, -1));
+            out.varint(memberIndexes.getOrDefault(owner, -1));
         }
     }
 
-    private static Ring ring(Input in) throws MalformedException {
-        Epoch epoch = epoch(in);
+    private static Ring readRing(Input in) throws MalformedException {
+        Epoch epoch = readEpoch(in);
         List<Member> members = new ArrayList<>();
-        for (int left = in.count(3); left > 0; left--) {
-            members.add(member(in));
+        for (int remaining = in.count(3); remaining > 0; remaining--) {
+            members.add(readMember(in));
         }
         int partitions = in.count(1);
         if (partitions > Partitioner.MAX_PARTITIONS) {
@@ -130,11 +131,11 @@ final class MembershipCodec {
         }
         List<NodeId> owners = new ArrayList<>(partitions);
         for (int i = 0; i < partitions; i++) {
-            long place = in.varint();
-            if (place < 0 || place >= members.size()) {
-                throw new MalformedException("owner " + place + " of " + members.size());
+            long memberIndex = in.varint();
+            if (memberIndex < 0 || memberIndex >= members.size()) {
+                throw new MalformedException("owner " + memberIndex + " of " + members.size());
             }
-            owners.add(members.get((int) place).id());
+            owners.add(members.get((int) memberIndex).id());
         }
         return Ring.of(epoch, members, owners);
     }
@@ -145,7 +146,7 @@ final class MembershipCodec {
         out.varint(member.weight());
     }
 
-    private static Member member(Input in) throws MalformedException {
+    private static Member readMember(Input in) throws MalformedException {
         return new Member(new NodeId(in.text()), in.text(), (int) in.varint());
     }
 
@@ -183,25 +184,26 @@ final class MembershipCodec {
         }
     }
 
-    static RingChange change(Input in) throws MalformedException {
+    static RingChange readChange(Input in) throws MalformedException {
         int kind = in.u8();
         if (kind != SEVERAL) {
-            return part(kind, in);
+            return readSingleChange(kind, in);
         }
         List<RingChange> parts = new ArrayList<>();
-        for (int left = in.count(2); left > 0; left--) {
-            parts.add(part(in.u8(), in));
+        for (int remaining = in.count(2); remaining > 0; remaining--) {
+            parts.add(readSingleChange(in.u8(), in));
         }
         return new RingChange.Several(parts);
     }
 
-    private static RingChange part(int kind, Input in) throws MalformedException {
+    private static RingChange readSingleChange(int kind, Input in) throws MalformedException {
         return switch (kind) {
-            case JOIN -> new RingChange.Join(member(in));
-            case LEAVE -> new RingChange.Leave(new NodeId(in.text()), flag(in));
-            case REMOVE -> new RingChange.Remove(new NodeId(in.text()), flag(in));
-            case REPLACE -> new RingChange.Replace(new NodeId(in.text()), member(in), flag(in));
-            case RESHAPE -> new RingChange.Reshape(member(in));
+            case JOIN -> new RingChange.Join(readMember(in));
+            case LEAVE -> new RingChange.Leave(new NodeId(in.text()), readFlag(in));
+            case REMOVE -> new RingChange.Remove(new NodeId(in.text()), readFlag(in));
+            case REPLACE ->
+                    new RingChange.Replace(new NodeId(in.text()), readMember(in), readFlag(in));
+            case RESHAPE -> new RingChange.Reshape(readMember(in));
             default -> throw new MalformedException("change " + kind + " is unknown");
         };
     }

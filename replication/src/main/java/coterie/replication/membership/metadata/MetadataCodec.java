@@ -34,7 +34,7 @@ public final class MetadataCodec {
      * Each bucket ends with its earlier n, and the terms of strong keys follow the id, which is
      * empty where there is none.
      */
-    private static final int STATE_FORMAT_WITH_STRONG = 3;
+    private static final int STATE_FORMAT_WITH_STRONG_KEYS = 3;
 
     /** The credentials follow. */
     private static final int STATE_FORMAT_WITH_CREDENTIALS = 4;
@@ -56,13 +56,13 @@ public final class MetadataCodec {
     private static final int SET_BUCKET = 4;
     private static final int DROPPED = 5;
     private static final int RELOCATE = 6;
-    private static final int GO_ON = 7;
+    private static final int NEW_GENERATION = 7;
     private static final int SET_MEMBER = 8;
     private static final int IDENTIFY = 9;
     private static final int SET_DISK = 10;
-    private static final int SET_STRONG_COPIES = 11;
+    private static final int SET_STRONG_REPLICA_COUNT = 11;
     private static final int ACCEPT_LOSS = 12;
-    private static final int SET_BUCKET_ANEW = 13;
+    private static final int SET_BUCKET_CLEARING_EARLIER_N = 13;
     private static final int ADD_CREDENTIAL = 14;
     private static final int REVOKE_CREDENTIAL = 15;
     private static final int SET_MEMBERS = 16;
@@ -71,12 +71,13 @@ public final class MetadataCodec {
     private static final int REMOVE_BUCKET_AND_EARLIER_N = 19;
     private static final int SET_BUCKET_EXTENDED = 20;
     private static final int UPGRADE = 21;
-    private static final int SET_BUCKET_AT = 22;
+    private static final int SET_BUCKET_WITH_TIME = 22;
 
-    /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
-    private static final List<ReplicaCount.Word> WORDS = List.of(ReplicaCount.Word.values());
+    /** A word in place of a number of replicas is told from {@link #FIRST_SYMBOLIC_COUNT} on. */
+    private static final List<ReplicaCount.Symbolic> SYMBOLIC_COUNTS =
+            List.of(ReplicaCount.Symbolic.values());
 
-    private static final int FIRST_WORD = 128;
+    private static final int FIRST_SYMBOLIC_COUNT = 128;
 
     private MetadataCodec() {}
 
@@ -88,8 +89,8 @@ public final class MetadataCodec {
         if (!state.credentials().isEmpty()) {
             return STATE_FORMAT_WITH_CREDENTIALS;
         }
-        if (state.strong().hasCopies()) {
-            return STATE_FORMAT_WITH_STRONG;
+        if (state.strong().hasReplicaCount()) {
+            return STATE_FORMAT_WITH_STRONG_KEYS;
         }
         return state.id() == null ? STATE_FORMAT : STATE_FORMAT_WITH_ID;
     }
@@ -111,11 +112,11 @@ public final class MetadataCodec {
                 .forEach((bucket, properties) -> {
                     out.text(bucket);
                     put(out, properties);
-                    if (format >= STATE_FORMAT_WITH_STRONG) {
+                    if (format >= STATE_FORMAT_WITH_STRONG_KEYS) {
                         out.u16(properties.earlierN().bits());
                     }
                     if (format >= STATE_FORMAT_WITH_LEASE) {
-                        putExtended(out, properties);
+                        putTtlAndFeed(out, properties);
                     }
                     if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
                         out.varint(properties.oldestCursorMillis());
@@ -125,16 +126,16 @@ public final class MetadataCodec {
             ClusterId id = state.id();
             out.text(id == null ? "" : id.value());
         }
-        if (format >= STATE_FORMAT_WITH_STRONG) {
+        if (format >= STATE_FORMAT_WITH_STRONG_KEYS) {
             StrongKeyMetadataCodec.put(out, state.strong());
         }
         if (format >= STATE_FORMAT_WITH_CREDENTIALS) {
             out.varint(state.credentials().size());
-            state.credentials().values().forEach(one -> one.encode(out));
+            state.credentials().values().forEach(credential -> credential.encode(out));
         }
         if (format >= STATE_FORMAT_WITH_LEASE) {
-            out.u64(state.lease().heldNanos());
-            out.u64(state.lease().awaitedNanos());
+            out.u64(state.lease().durationNanos());
+            out.u64(state.lease().leaderWaitNanos());
         }
         return out.toBytes();
     }
@@ -154,14 +155,14 @@ public final class MetadataCodec {
         try {
             ClusterMetadata state =
                     new ClusterMetadata(
-                            MembershipCodec.membership(in),
-                            addresses(in),
-                            buckets(in, format),
-                            format < STATE_FORMAT_WITH_ID ? null : id(in),
-                            format < STATE_FORMAT_WITH_STRONG
+                            MembershipCodec.readMembership(in),
+                            readAddresses(in),
+                            readBuckets(in, format),
+                            format < STATE_FORMAT_WITH_ID ? null : readClusterId(in),
+                            format < STATE_FORMAT_WITH_STRONG_KEYS
                                     ? StrongKeyMetadata.NONE
-                                    : StrongKeyMetadataCodec.terms(in),
-                            credentials(in, format),
+                                    : StrongKeyMetadataCodec.read(in),
+                            readCredentials(in, format),
                             format < STATE_FORMAT_WITH_LEASE
                                     ? LeaseMetadata.DEFAULT
                                     : new LeaseMetadata(in.u64(), in.u64()),
@@ -173,26 +174,27 @@ public final class MetadataCodec {
         }
     }
 
-    private static SortedMap<NodeId, MemberAddress> addresses(Input in) throws MalformedException {
+    private static SortedMap<NodeId, MemberAddress> readAddresses(Input in)
+            throws MalformedException {
         Map<NodeId, MemberAddress> addresses = new TreeMap<>();
-        for (int left = in.count(2); left > 0; left--) {
-            addresses.put(new NodeId(in.text()), address(in));
+        for (int remaining = in.count(2); remaining > 0; remaining--) {
+            addresses.put(new NodeId(in.text()), readAddress(in));
         }
         return new TreeMap<>(addresses);
     }
 
-    private static SortedMap<String, BucketProperties> buckets(Input in, int format)
+    private static SortedMap<String, BucketProperties> readBuckets(Input in, int format)
             throws MalformedException {
         SortedMap<String, BucketProperties> buckets = new TreeMap<>();
-        for (int left = in.count(2); left > 0; left--) {
-            String name = bucket(in);
+        for (int remaining = in.count(2); remaining > 0; remaining--) {
+            String name = readBucketName(in);
             BucketProperties properties =
-                    properties(in)
-                            .after(
+                    readProperties(in)
+                            .withEarlierN(
                                     new ReplicationFactors(
-                                            format < STATE_FORMAT_WITH_STRONG ? 0 : in.u16()));
+                                            format < STATE_FORMAT_WITH_STRONG_KEYS ? 0 : in.u16()));
             if (format >= STATE_FORMAT_WITH_LEASE) {
-                properties = extended(in, properties);
+                properties = readTtlAndFeed(in, properties);
             }
             if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
                 properties = properties.withOldestCursor(in.varint());
@@ -202,19 +204,19 @@ public final class MetadataCodec {
         return buckets;
     }
 
-    private static SortedMap<String, Credential> credentials(Input in, int format)
+    private static SortedMap<String, Credential> readCredentials(Input in, int format)
             throws MalformedException {
-        SortedMap<String, Credential> all = new TreeMap<>();
-        for (int left = format < STATE_FORMAT_WITH_CREDENTIALS ? 0 : in.count(2);
-                left > 0;
-                left--) {
-            Credential one = Credential.decode(in);
-            all.put(one.name(), one);
+        SortedMap<String, Credential> credentials = new TreeMap<>();
+        for (int remaining = format < STATE_FORMAT_WITH_CREDENTIALS ? 0 : in.count(2);
+                remaining > 0;
+                remaining--) {
+            Credential credential = Credential.decode(in);
+            credentials.put(credential.name(), credential);
         }
-        return all;
+        return credentials;
     }
 
-    private static @Nullable ClusterId id(Input in) throws MalformedException {
+    private static @Nullable ClusterId readClusterId(Input in) throws MalformedException {
         String id = in.text();
         return id.isEmpty() ? null : new ClusterId(id);
     }
@@ -252,9 +254,9 @@ public final class MetadataCodec {
                 out.text(relocate.member().value());
                 put(out, relocate.address());
             }
-            case Command.NewGeneration on -> {
-                out.u8(GO_ON);
-                MembershipCodec.put(out, on.epoch());
+            case Command.NewGeneration generation -> {
+                out.u8(NEW_GENERATION);
+                MembershipCodec.put(out, generation.epoch());
             }
             case Command.Identify identify -> {
                 out.u8(IDENTIFY);
@@ -266,7 +268,7 @@ public final class MetadataCodec {
                 out.u64(set.disk());
             }
             case Command.SetStrongCopies set -> {
-                out.u8(SET_STRONG_COPIES);
+                out.u8(SET_STRONG_REPLICA_COUNT);
                 out.u8(set.copies());
             }
             case Command.AcceptLoss accept -> {
@@ -297,7 +299,7 @@ public final class MetadataCodec {
             throw unknownFormat("command", format, COMMAND_FORMAT);
         }
         try {
-            Command command = command(in);
+            Command command = readCommand(in);
             checkEnd(in);
             return command;
         } catch (IllegalArgumentException e) {
@@ -305,37 +307,42 @@ public final class MetadataCodec {
         }
     }
 
-    private static Command command(Input in) throws MalformedException {
+    private static Command readCommand(Input in) throws MalformedException {
         int kind = in.u8();
         return switch (kind) {
             case BEGIN ->
                     new Command.Begin(
-                            MembershipCodec.change(in), in.u8() == 0 ? null : address(in));
-            case ADVANCE -> new Command.Advance(MembershipCodec.epoch(in));
+                            MembershipCodec.readChange(in), in.u8() == 0 ? null : readAddress(in));
+            case ADVANCE -> new Command.Advance(MembershipCodec.readEpoch(in));
             case CANCEL -> new Command.Cancel();
-            case SET_BUCKET, SET_BUCKET_ANEW ->
-                    new Command.SetBucket(bucket(in), properties(in), kind == SET_BUCKET_ANEW);
-            case SET_BUCKET_EXTENDED, SET_BUCKET_AT ->
+            case SET_BUCKET, SET_BUCKET_CLEARING_EARLIER_N ->
                     new Command.SetBucket(
-                            bucket(in),
-                            extended(in, properties(in)),
+                            readBucketName(in),
+                            readProperties(in),
+                            kind == SET_BUCKET_CLEARING_EARLIER_N);
+            case SET_BUCKET_EXTENDED, SET_BUCKET_WITH_TIME ->
+                    new Command.SetBucket(
+                            readBucketName(in),
+                            readTtlAndFeed(in, readProperties(in)),
                             in.u8() != 0,
-                            kind == SET_BUCKET_AT ? in.u64() : 0);
-            case DROPPED -> new Command.Dropped(new NodeId(in.text()), MembershipCodec.epoch(in));
-            case RELOCATE -> new Command.Relocate(new NodeId(in.text()), address(in));
-            case GO_ON -> new Command.NewGeneration(MembershipCodec.epoch(in));
-            case SET_MEMBER -> setMember(in);
-            case SET_MEMBERS -> setMembers(in);
-            case REMOVE_BUCKET -> new Command.RemoveBucket(bucket(in), false);
-            case REMOVE_BUCKET_AND_EARLIER_N -> new Command.RemoveBucket(bucket(in), true);
-            case SET_LEASE -> new Command.SetLease(in.u64(), MembershipCodec.epoch(in));
+                            kind == SET_BUCKET_WITH_TIME ? in.u64() : 0);
+            case DROPPED ->
+                    new Command.Dropped(new NodeId(in.text()), MembershipCodec.readEpoch(in));
+            case RELOCATE -> new Command.Relocate(new NodeId(in.text()), readAddress(in));
+            case NEW_GENERATION -> new Command.NewGeneration(MembershipCodec.readEpoch(in));
+            case SET_MEMBER -> readSetMember(in);
+            case SET_MEMBERS -> readSetMembers(in);
+            case REMOVE_BUCKET -> new Command.RemoveBucket(readBucketName(in), false);
+            case REMOVE_BUCKET_AND_EARLIER_N -> new Command.RemoveBucket(readBucketName(in), true);
+            case SET_LEASE -> new Command.SetLease(in.u64(), MembershipCodec.readEpoch(in));
             case UPGRADE ->
                     new Command.Upgrade(
-                            ClusterVersion.ofMetadataFormat(in.u8()), MembershipCodec.epoch(in));
+                            ClusterVersion.ofMetadataFormat(in.u8()),
+                            MembershipCodec.readEpoch(in));
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
-            case SET_STRONG_COPIES -> new Command.SetStrongCopies(in.u8());
-            case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.epoch(in));
+            case SET_STRONG_REPLICA_COUNT -> new Command.SetStrongCopies(in.u8());
+            case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.readEpoch(in));
             case ADD_CREDENTIAL -> new Command.AddCredential(Credential.decode(in));
             case REVOKE_CREDENTIAL -> new Command.RevokeCredential(in.text());
             default -> throw new MalformedException("command " + kind + " is unknown");
@@ -369,7 +376,7 @@ public final class MetadataCodec {
     private static void put(Output out, Command.SetMembers set) {
         out.u8(SET_MEMBERS);
         out.varint(set.each().size());
-        set.each().forEach(one -> put(out, one));
+        set.each().forEach(update -> put(out, update));
     }
 
     private static void put(Output out, Command.RemoveBucket remove) {
@@ -379,16 +386,16 @@ public final class MetadataCodec {
 
     private static void put(Output out, Command.SetBucket set) {
         boolean hasTime = set.atMillis() != 0;
-        boolean isExtended = hasTime || set.properties().isExtended();
+        boolean isExtended = hasTime || set.properties().hasTtlOrFeed();
         if (isExtended) {
-            out.u8(hasTime ? SET_BUCKET_AT : SET_BUCKET_EXTENDED);
+            out.u8(hasTime ? SET_BUCKET_WITH_TIME : SET_BUCKET_EXTENDED);
         } else {
-            out.u8(set.forgets() ? SET_BUCKET_ANEW : SET_BUCKET);
+            out.u8(set.forgets() ? SET_BUCKET_CLEARING_EARLIER_N : SET_BUCKET);
         }
         out.text(set.bucket());
         put(out, set.properties());
         if (isExtended) {
-            putExtended(out, set.properties());
+            putTtlAndFeed(out, set.properties());
             out.u8(set.forgets() ? 1 : 0);
         }
         if (hasTime) {
@@ -397,7 +404,7 @@ public final class MetadataCodec {
     }
 
     /** The properties that version 0.2.0 does not have. */
-    private static void putExtended(Output out, BucketProperties properties) {
+    private static void putTtlAndFeed(Output out, BucketProperties properties) {
         out.varint(properties.ttlMillis());
         out.varint(properties.changesMillis());
         if (properties.changesMillis() != 0) {
@@ -405,7 +412,7 @@ public final class MetadataCodec {
         }
     }
 
-    private static BucketProperties extended(Input in, BucketProperties properties)
+    private static BucketProperties readTtlAndFeed(Input in, BucketProperties properties)
             throws MalformedException {
         long ttlMillis = in.varint();
         long changesMillis = in.varint();
@@ -426,24 +433,24 @@ public final class MetadataCodec {
         MembershipCodec.put(out, upgrade.at());
     }
 
-    private static Command setMembers(Input in) throws MalformedException {
-        List<Command.SetMember> each = new ArrayList<>();
-        for (int left = in.count(2); left > 0; left--) {
-            each.add(setMember(in));
+    private static Command readSetMembers(Input in) throws MalformedException {
+        List<Command.SetMember> updates = new ArrayList<>();
+        for (int remaining = in.count(2); remaining > 0; remaining--) {
+            updates.add(readSetMember(in));
         }
-        return new Command.SetMembers(each);
+        return new Command.SetMembers(updates);
     }
 
-    private static Command.SetMember setMember(Input in) throws MalformedException {
+    private static Command.SetMember readSetMember(Input in) throws MalformedException {
         return new Command.SetMember(
                 new NodeId(in.text()),
                 in.u8() == 0 ? null : Integer.valueOf((int) in.varint()),
                 in.u8() == 0 ? null : in.text());
     }
 
-    private static MalformedException unknownFormat(String what, int found, int known) {
+    private static MalformedException unknownFormat(String typeName, int found, int supported) {
         return new MalformedException(
-                "a " + what + " of format " + found + "; this version supports " + known);
+                "a " + typeName + " of format " + found + "; this version supports " + supported);
     }
 
     private static void checkEnd(Input in) throws MalformedException {
@@ -458,15 +465,15 @@ public final class MetadataCodec {
         out.text(http == null ? "" : http.toString());
     }
 
-    private static MemberAddress address(Input in) throws MalformedException {
+    private static MemberAddress readAddress(Input in) throws MalformedException {
         HostPort peer = HostPort.parse(in.text());
         String http = in.text();
         return new MemberAddress(peer, http.isEmpty() ? null : HostPort.parse(http));
     }
 
-    private static String bucket(Input in) throws MalformedException {
+    private static String readBucketName(Input in) throws MalformedException {
         String bucket = in.text();
-        if (!Key.isBucket(bucket)) {
+        if (!Key.isClientBucket(bucket)) {
             throw new MalformedException("'" + bucket + "' is not a valid bucket name");
         }
         return bucket;
@@ -480,30 +487,31 @@ public final class MetadataCodec {
         out.u8(properties.conflict().ordinal());
     }
 
-    private static BucketProperties properties(Input in) throws MalformedException {
+    private static BucketProperties readProperties(Input in) throws MalformedException {
         return new BucketProperties(
                 in.u8(),
-                count(in),
-                count(in),
-                nth(List.of(Quorum.Kind.values()), in.u8()),
-                nth(List.of(BucketProperties.Conflict.values()), in.u8()));
+                readReplicaCount(in),
+                readReplicaCount(in),
+                byOrdinal(List.of(Quorum.Kind.values()), in.u8()),
+                byOrdinal(List.of(BucketProperties.Conflict.values()), in.u8()));
     }
 
     private static void put(Output out, ReplicaCount count) {
         switch (count) {
             case ReplicaCount.Exactly exactly -> out.u8(exactly.value());
-            case ReplicaCount.Word word -> out.u8(FIRST_WORD + word.ordinal());
+            case ReplicaCount.Symbolic symbolic ->
+                    out.u8(FIRST_SYMBOLIC_COUNT + symbolic.ordinal());
         }
     }
 
-    private static ReplicaCount count(Input in) throws MalformedException {
+    private static ReplicaCount readReplicaCount(Input in) throws MalformedException {
         int value = in.u8();
-        return value < FIRST_WORD
+        return value < FIRST_SYMBOLIC_COUNT
                 ? new ReplicaCount.Exactly(value)
-                : nth(WORDS, value - FIRST_WORD);
+                : byOrdinal(SYMBOLIC_COUNTS, value - FIRST_SYMBOLIC_COUNT);
     }
 
-    static <T> T nth(List<T> values, int index) throws MalformedException {
+    static <T> T byOrdinal(List<T> values, int index) throws MalformedException {
         if (index >= values.size()) {
             throw new MalformedException(
                     "choice " + index + " of " + values.size() + " is unknown");

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * @param id random for each disk
  * @param replacedAt the epoch that began when this disk replaced another, or null for the member's
  *     first registered disk
- * @param arrivals the epoch in which the member became a primary of a partition's strong keys, if
- *     that was after it got this disk
+ * @param primarySince the epoch in which the member became a primary of a partition's strong keys,
+ *     if that was after it got this disk
  */
 public record RegisteredDisk(
-        long id, @Nullable Epoch replacedAt, SortedMap<PartitionId, Epoch> arrivals) {
+        long id, @Nullable Epoch replacedAt, SortedMap<PartitionId, Epoch> primarySince) {
 
     public RegisteredDisk {
-        arrivals = Collections.unmodifiableSortedMap(new TreeMap<>(arrivals));
+        primarySince = Collections.unmodifiableSortedMap(new TreeMap<>(primarySince));
     }
 
     /** One that was just registered. */
@@ -32,9 +32,9 @@ public record RegisteredDisk(
      * Whether the member has been a primary of the partition on this disk ever since the epoch,
      * given that it is one now. The log says so because a member that was down cannot tell.
      */
-    public boolean hasKept(PartitionId partition, long sinceEpoch) {
-        Epoch arrival = arrivals.get(partition);
-        Epoch began = arrival != null ? arrival : replacedAt;
-        return began == null || began.value() <= sinceEpoch;
+    public boolean hasBeenPrimarySince(PartitionId partition, long sinceEpoch) {
+        Epoch becamePrimaryAt = primarySince.get(partition);
+        Epoch startEpoch = becamePrimaryAt != null ? becamePrimaryAt : replacedAt;
+        return startEpoch == null || startEpoch.value() <= sinceEpoch;
     }
 }

@@ -16,23 +16,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class StrongKeyMetadataCodec {
 
-    private static final int MIN_ARRIVAL_BYTES = 3;
+    private static final int MIN_PARTITION_ENTRY_BYTES = 3;
 
     private StrongKeyMetadataCodec() {}
 
-    static void put(Output out, StrongKeyMetadata terms) {
-        out.u8(terms.copies());
-        put(out, terms.lossAcceptedAt());
-        out.varint(terms.disks().size());
-        terms.disks().forEach((member, disk) -> put(out, member, disk));
+    static void put(Output out, StrongKeyMetadata metadata) {
+        out.u8(metadata.replicaCount());
+        put(out, metadata.lossAcceptedAt());
+        out.varint(metadata.disks().size());
+        metadata.disks().forEach((member, disk) -> put(out, member, disk));
     }
 
     private static void put(Output out, NodeId member, RegisteredDisk disk) {
         out.text(member.value());
         out.u64(disk.id());
         put(out, disk.replacedAt());
-        out.varint(disk.arrivals().size());
-        disk.arrivals()
+        out.varint(disk.primarySince().size());
+        disk.primarySince()
                 .forEach((partition, epoch) -> {
                     out.u16(partition.value());
                     put(out, epoch);
@@ -43,25 +43,28 @@ final class StrongKeyMetadataCodec {
         out.varint(epoch == null ? 0 : epoch.value());
     }
 
-    static StrongKeyMetadata terms(Input in) throws MalformedException {
-        int copies = in.u8();
-        Epoch lossAcceptedAt = epoch(in);
+    static StrongKeyMetadata read(Input in) throws MalformedException {
+        int replicaCount = in.u8();
+        Epoch lossAcceptedAt = readEpoch(in);
         SortedMap<NodeId, RegisteredDisk> disks = new TreeMap<>();
-        for (int left = in.count(Long.BYTES); left > 0; left--) {
-            disks.put(new NodeId(in.text()), new RegisteredDisk(in.u64(), epoch(in), arrivals(in)));
+        for (int remaining = in.count(Long.BYTES); remaining > 0; remaining--) {
+            disks.put(
+                    new NodeId(in.text()),
+                    new RegisteredDisk(in.u64(), readEpoch(in), readPrimarySince(in)));
         }
-        return new StrongKeyMetadata(copies, disks, lossAcceptedAt);
+        return new StrongKeyMetadata(replicaCount, disks, lossAcceptedAt);
     }
 
-    private static SortedMap<PartitionId, Epoch> arrivals(Input in) throws MalformedException {
-        SortedMap<PartitionId, Epoch> arrivals = new TreeMap<>();
-        for (int left = in.count(MIN_ARRIVAL_BYTES); left > 0; left--) {
-            arrivals.put(new PartitionId(in.u16()), new Epoch(in.varint()));
+    private static SortedMap<PartitionId, Epoch> readPrimarySince(Input in)
+            throws MalformedException {
+        SortedMap<PartitionId, Epoch> primarySince = new TreeMap<>();
+        for (int remaining = in.count(MIN_PARTITION_ENTRY_BYTES); remaining > 0; remaining--) {
+            primarySince.put(new PartitionId(in.u16()), new Epoch(in.varint()));
         }
-        return arrivals;
+        return primarySince;
     }
 
-    private static @Nullable Epoch epoch(Input in) throws MalformedException {
+    private static @Nullable Epoch readEpoch(Input in) throws MalformedException {
         long value = in.varint();
         return value == 0 ? null : new Epoch(value);
     }

@@ -32,7 +32,7 @@ public final class DurableStateCodec {
         LogFields.put(out, state.generation());
         out.u64(state.incarnation());
         LogFields.put(out, state.enrolled());
-        LogFields.putIncarnations(out, state.notes());
+        LogFields.putIncarnations(out, state.firstIncarnations());
         LogFields.put(out, AcceptorState.of(state).promised());
         LogFields.put(out, AcceptorState.of(state).accepted());
         LogFields.put(out, state.snapshot());
@@ -63,9 +63,10 @@ public final class DurableStateCodec {
                             in.u64(),
                             LogFields.flag(in),
                             LogFields.incarnations(in),
-                            new AcceptorState(LogFields.ballot(in), LogFields.vote(in)).asVotes(),
+                            new AcceptorState(LogFields.ballot(in), LogFields.vote(in))
+                                    .normalized(),
                             LogFields.snapshot(generation, in),
-                            entries(in));
+                            readEntries(in));
             if (in.remaining() > 0) {
                 throw new MalformedException(in.remaining() + " bytes are left over");
             }
@@ -75,7 +76,7 @@ public final class DurableStateCodec {
         }
     }
 
-    private static SortedMap<LogSlot, Entry> entries(Input in) throws MalformedException {
+    private static SortedMap<LogSlot, Entry> readEntries(Input in) throws MalformedException {
         LogSlot slot = LogFields.slot(in);
         TreeMap<LogSlot, Entry> entries = new TreeMap<>();
         for (Entry entry : LogFields.entries(in)) {

@@ -26,11 +26,11 @@ final class LogFields {
     private static final int CHANGE_VOTERS = 2;
 
     /** Of a name with one letter, and what stands beside it. */
-    private static final int MIN_NAMED_BYTES = 2 + Long.BYTES;
+    private static final int MIN_NODE_AND_LONG_BYTES = 2 + Long.BYTES;
 
-    private static final int MIN_ENTRY_BYTES = 1 + MIN_NAMED_BYTES + 1;
+    private static final int MIN_ENTRY_BYTES = 1 + MIN_NODE_AND_LONG_BYTES + 1;
 
-    private static final int MIN_CHOSEN_BYTES = MIN_NAMED_BYTES + 1 + 1 + 1;
+    private static final int MIN_CHOSEN_PROPOSAL_BYTES = MIN_NODE_AND_LONG_BYTES + 1 + 1 + 1;
 
     private LogFields() {}
 
@@ -84,7 +84,7 @@ final class LogFields {
     static void put(Output out, ProposalId id) {
         put(out, id.proposer());
         out.u64(id.number());
-        put(out, id.bornAfter());
+        put(out, id.createdAfter());
     }
 
     static ProposalId proposalId(Input in) throws MalformedException {
@@ -157,7 +157,7 @@ final class LogFields {
 
     static SortedMap<NodeId, Long> incarnations(Input in) throws MalformedException {
         TreeMap<NodeId, Long> incarnations = new TreeMap<>();
-        for (int left = in.count(MIN_NAMED_BYTES); left > 0; left--) {
+        for (int remaining = in.count(MIN_NODE_AND_LONG_BYTES); remaining > 0; remaining--) {
             NodeId node = node(in);
             if (!incarnations.isEmpty() && node.compareTo(incarnations.lastKey()) <= 0) {
                 throw new MalformedException(node + " is out of order");
@@ -170,8 +170,8 @@ final class LogFields {
     static void put(Output out, Snapshot snapshot) {
         put(out, snapshot.slot());
         put(out, snapshot.voters());
-        out.varint(snapshot.recent().size());
-        for (Snapshot.Chosen chosen : snapshot.recent()) {
+        out.varint(snapshot.recentProposals().size());
+        for (Snapshot.Chosen chosen : snapshot.recentProposals()) {
             put(out, chosen.id());
             put(out, chosen.slot());
             put(out, chosen.effective());
@@ -183,7 +183,7 @@ final class LogFields {
     static Snapshot snapshot(Generation generation, Input in) throws MalformedException {
         LogSlot slot = slot(in);
         Voters voters = voters(in);
-        int count = in.count(MIN_CHOSEN_BYTES);
+        int count = in.count(MIN_CHOSEN_PROPOSAL_BYTES);
         List<Snapshot.Chosen> recent = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             recent.add(new Snapshot.Chosen(proposalId(in), slot(in), flag(in)));

@@ -47,19 +47,19 @@ public final class PaxosCodec {
     /** Appends the message's bytes. */
     public static void encode(LogMessage message, Output out) {
         out.u8(FORMAT);
-        if (message instanceof MemberMessage ofAll) {
-            putMembers(out, ofAll);
+        if (message instanceof MemberMessage memberMessage) {
+            putMemberMessage(out, memberMessage);
         } else {
-            putVoters(out, (PaxosMessage) message);
+            putPaxosMessage(out, (PaxosMessage) message);
         }
     }
 
-    private static void putVoters(Output out, PaxosMessage message) {
+    private static void putPaxosMessage(Output out, PaxosMessage message) {
         out.u8(kind(message));
         put(out, message.generation());
         switch (message) {
             case PaxosMessage.PaxosRequest request -> putRequest(out, request);
-            case PaxosMessage.PaxosResponse answer -> putAnswer(out, answer);
+            case PaxosMessage.PaxosResponse response -> putResponse(out, response);
             case PaxosMessage.Chosen chosen -> {
                 put(out, chosen.slot());
                 put(out, chosen.ballot());
@@ -68,7 +68,7 @@ public final class PaxosCodec {
         }
     }
 
-    private static void putMembers(Output out, MemberMessage message) {
+    private static void putMemberMessage(Output out, MemberMessage message) {
         out.u8(kind(message));
         put(out, message.generation());
         switch (message) {
@@ -82,7 +82,7 @@ public final class PaxosCodec {
             case MemberMessage.Enrol enrol -> out.u64(enrol.incarnation());
             case MemberMessage.Enrolled enrolled -> {
                 out.u64(enrolled.incarnation());
-                out.u64(enrolled.own());
+                out.u64(enrolled.senderIncarnation());
             }
             case MemberMessage.Superseded _ -> {}
         }
@@ -129,10 +129,10 @@ public final class PaxosCodec {
         }
     }
 
-    private static void putAnswer(Output out, PaxosMessage.PaxosResponse answer) {
-        put(out, answer.slot());
-        put(out, answer.ballot());
-        switch (answer) {
+    private static void putResponse(Output out, PaxosMessage.PaxosResponse response) {
+        put(out, response.slot());
+        put(out, response.ballot());
+        switch (response) {
             case PaxosMessage.Promise promise -> {
                 out.u64(promise.incarnation());
                 put(out, promise.accepted());
@@ -180,33 +180,35 @@ public final class PaxosCodec {
     }
 
     private static LogMessage decode(int kind, Input in) throws MalformedException {
-        Generation life = generation(in);
+        Generation generation = generation(in);
         return switch (kind) {
-            case PREPARE -> new PaxosMessage.Prepare(life, slot(in), ballot(in));
+            case PREPARE -> new PaxosMessage.Prepare(generation, slot(in), ballot(in));
             case PROMISE ->
                     new PaxosMessage.Promise(
-                            life, slot(in), ballot(in), in.u64(), LogFields.vote(in));
-            case ACCEPT -> new PaxosMessage.Accept(life, slot(in), ballot(in), entry(in));
-            case ACCEPTED -> new PaxosMessage.Accepted(life, slot(in), ballot(in), in.u64());
-            case CONFIRM -> new PaxosMessage.Confirm(life, slot(in), ballot(in), in.u64());
+                            generation, slot(in), ballot(in), in.u64(), LogFields.vote(in));
+            case ACCEPT -> new PaxosMessage.Accept(generation, slot(in), ballot(in), entry(in));
+            case ACCEPTED -> new PaxosMessage.Accepted(generation, slot(in), ballot(in), in.u64());
+            case CONFIRM -> new PaxosMessage.Confirm(generation, slot(in), ballot(in), in.u64());
             case CONFIRMED ->
-                    new PaxosMessage.Confirmed(life, slot(in), ballot(in), in.u64(), in.u64());
-            case REJECT -> new PaxosMessage.Refuse(life, slot(in), ballot(in), ballot(in));
-            case UNADMITTED -> new PaxosMessage.Unadmitted(life, slot(in), ballot(in), in.u64());
-            case CHOSEN -> new PaxosMessage.Chosen(life, slot(in), ballot(in), entry(in));
-            case PROPOSE -> new MemberMessage.Propose(life, entry(in));
-            case CATCH_UP -> new MemberMessage.CatchUp(life, slot(in), in.u64());
+                    new PaxosMessage.Confirmed(
+                            generation, slot(in), ballot(in), in.u64(), in.u64());
+            case REJECT -> new PaxosMessage.Refuse(generation, slot(in), ballot(in), ballot(in));
+            case UNADMITTED ->
+                    new PaxosMessage.Unadmitted(generation, slot(in), ballot(in), in.u64());
+            case CHOSEN -> new PaxosMessage.Chosen(generation, slot(in), ballot(in), entry(in));
+            case PROPOSE -> new MemberMessage.Propose(generation, entry(in));
+            case CATCH_UP -> new MemberMessage.CatchUp(generation, slot(in), in.u64());
             case ENTRIES ->
                     new MemberMessage.Entries(
-                            life,
+                            generation,
                             slot(in),
                             LogFields.entries(in),
                             slot(in),
                             LogFields.flag(in) ? LogFields.node(in) : null);
-            case INSTALL -> new MemberMessage.Install(LogFields.snapshot(life, in));
-            case ENROL -> new MemberMessage.Enrol(life, in.u64());
-            case ENROLLED -> new MemberMessage.Enrolled(life, in.u64(), in.u64());
-            case SUPERSEDED -> new MemberMessage.Superseded(life);
+            case INSTALL -> new MemberMessage.Install(LogFields.snapshot(generation, in));
+            case ENROL -> new MemberMessage.Enrol(generation, in.u64());
+            case ENROLLED -> new MemberMessage.Enrolled(generation, in.u64(), in.u64());
+            case SUPERSEDED -> new MemberMessage.Superseded(generation);
             default -> throw new MalformedException("kind " + kind + " is unknown");
         };
     }

@@ -32,28 +32,29 @@ public final class PaxosLog {
     /**
      * What a node has on its disk that takes part from now on, and has never voted.
      *
-     * @param known with what it begins; {@link Snapshot#NOTHING} where it has heard of no log
+     * @param snapshot with what it begins; {@link Snapshot#EMPTY} where it has heard of no log
      */
-    public static LogState begin(Snapshot known, RandomGenerator random) {
-        return DurableState.fresh(known, DurableState.newIncarnation(random));
+    public static LogState initialState(Snapshot snapshot, RandomGenerator random) {
+        return DurableState.fresh(snapshot, DurableState.newIncarnation(random));
     }
 
     /**
      * A node's part, as it goes on from what its disk holds.
      *
-     * @param machine given the log's snapshot and entries at once, unless the node has yet to join
+     * @param stateMachine given the log's snapshot and entries at once, unless the node has yet to
+     *     join
      */
     public static ReplicatedLog open(
             NodeId self,
-            LogState found,
-            StateMachine machine,
+            LogState storedState,
+            StateMachine stateMachine,
             RandomGenerator random,
             long nowNanos) {
         return new LogNode(
                 Paxos::new,
                 self,
-                (DurableState) found,
-                machine,
+                (DurableState) storedState,
+                stateMachine,
                 LogSettings.DEFAULT,
                 random,
                 nowNanos);

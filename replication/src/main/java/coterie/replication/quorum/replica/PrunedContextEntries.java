@@ -25,13 +25,13 @@ public final class PrunedContextEntries {
                 }
             };
 
-    public void add(Key key, CausalContext idle) {
-        CausalContext before = entries.remove(key);
-        entries.put(key, before == null ? idle : before.join(idle));
+    public void add(Key key, CausalContext pruned) {
+        CausalContext previous = entries.remove(key);
+        entries.put(key, previous == null ? pruned : previous.join(pruned));
     }
 
     /** What was forgotten of the key's context. */
-    public CausalContext of(Key key) {
+    public CausalContext forKey(Key key) {
         return entries.isEmpty()
                 ? CausalContext.EMPTY
                 : entries.getOrDefault(key, CausalContext.EMPTY);

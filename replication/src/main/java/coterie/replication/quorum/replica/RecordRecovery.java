@@ -8,7 +8,7 @@ import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Merge;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.version.DivergedException;
@@ -46,105 +46,106 @@ final class RecordRecovery extends Operation<Boolean> {
      * How long a key is left alone after a verification that failed. Two replicas that are not sure
      * of themselves ask each other, and each request would begin another verification at once.
      */
-    static final long PAUSE_NANOS = 500_000_000L;
+    static final long RETRY_DELAY_NANOS = 500_000_000L;
 
     private final Key key;
-    private final List<NodeId> others;
+    private final List<NodeId> peers;
     private Siblings merged = Siblings.NONE;
-    private int copies = 1;
-    private Map<NodeId, Answer> round = new TreeMap<>();
-    private Map<NodeId, Answer> lastRound = Map.of();
+    private int replicaCount = 1;
+    private Map<NodeId, PeerRecord> replies = new TreeMap<>();
+    private Map<NodeId, PeerRecord> previousReplies = Map.of();
 
     /** Another node's reply. */
-    private record Answer(Siblings siblings, boolean verified) {}
+    private record PeerRecord(Siblings siblings, boolean verified) {}
 
     /**
-     * @param others every other node that may hold the key
-     * @param then is run when the key may be verified again
+     * @param peers every other node that may hold the key
+     * @param onDone is run when the key may be verified again
      */
-    RecordRecovery(ShardContext shard, Key key, List<NodeId> others, Runnable then) {
+    RecordRecovery(ShardContext shard, Key key, List<NodeId> peers, Runnable onDone) {
         super(
                 shard,
                 TIMEOUT_NANOS,
                 isVerified -> {
                     if (isVerified) {
-                        then.run();
+                        onDone.run();
                     } else {
-                        shard.environment().after(PAUSE_NANOS, then);
+                        shard.environment().schedule(RETRY_DELAY_NANOS, onDone);
                     }
                 });
         this.key = key;
-        this.others = others;
+        this.peers = peers;
     }
 
     void start() {
         armDeadline();
-        update(false, this::askOthers);
+        storeMerged(false, this::queryPeers);
     }
 
-    private void askOthers() {
-        for (NodeId node : others) {
+    private void queryPeers() {
+        for (NodeId node : peers) {
             call(
                     node,
-                    id -> PeerRequest.Read.ofAll(id, shard().epoch(), key),
-                    held -> answered(node, held),
+                    id -> PeerRequest.Read.requiringFullVerification(id, shard().epoch(), key),
+                    reply -> onReadReply(node, reply),
                     _ -> finish(false));
         }
-        proceed();
+        evaluateRound();
     }
 
-    private void answered(NodeId from, PeerReply.ReadReply held) {
+    private void onReadReply(NodeId from, PeerReply.ReadReply reply) {
         try {
-            merged = merged.merge(held.record().siblings());
+            merged = merged.merge(reply.record().siblings());
         } catch (DivergedException _) {
-            shard().happened(Event.REPLICAS_DIVERGED);
+            shard().recordEvent(Event.REPLICAS_DIVERGED);
             finish(false);
             return;
         }
         // It keeps the merge, and every reply of two rounds.
-        if (!tryToHold(merged.sizeBytes() * (1 + 2L * others.size()))) {
+        if (!tryReserveMemory(merged.sizeBytes() * (1 + 2L * peers.size()))) {
             finish(false);
             return;
         }
-        copies = Math.max(copies, held.record().copies());
-        round.put(from, new Answer(held.record().siblings(), held.verified()));
-        proceed();
+        replicaCount = Math.max(replicaCount, reply.record().replicaCount());
+        replies.put(from, new PeerRecord(reply.record().siblings(), reply.verified()));
+        evaluateRound();
     }
 
-    private void proceed() {
-        if (round.size() < others.size() || hasEnded()) {
+    private void evaluateRound() {
+        if (replies.size() < peers.size() || hasEnded()) {
             return;
         }
-        if (round.equals(lastRound) || round.values().stream().allMatch(Answer::verified)) {
-            update(true, this::verified);
+        if (replies.equals(previousReplies)
+                || replies.values().stream().allMatch(PeerRecord::verified)) {
+            storeMerged(true, this::onVerified);
         } else {
-            lastRound = round;
-            round = new TreeMap<>();
-            askOthers();
+            previousReplies = replies;
+            replies = new TreeMap<>();
+            queryPeers();
         }
     }
 
-    private void verified() {
-        shard().happened(Event.KEY_VERIFIED);
+    private void onVerified() {
+        shard().recordEvent(Event.KEY_VERIFIED);
         finish(true);
     }
 
-    private void update(boolean complete, Runnable next) {
-        Merge merge = new Merge(new SharedRecord(merged, copies), complete);
+    private void storeMerged(boolean markVerified, Runnable onDurable) {
+        Merge merge = new Merge(new ReplicatedRecord(merged, replicaCount), markVerified);
         shard().engine()
                 .update(
                         key,
                         merge,
                         new UpdateListener() {
                             @Override
-                            public boolean isStillWanted() {
+                            public boolean isCallerWaiting() {
                                 return remainingNanos() > 0;
                             }
 
                             @Override
-                            public void completed(UpdateOutcome outcome) {
+                            public void onCompleted(UpdateOutcome outcome) {
                                 if (outcome instanceof UpdateOutcome.Durable && !hasEnded()) {
-                                    next.run();
+                                    onDurable.run();
                                 } else {
                                     finish(false);
                                 }
@@ -153,7 +154,7 @@ final class RecordRecovery extends Operation<Boolean> {
     }
 
     @Override
-    protected void expired() {
+    protected void onDeadline() {
         finish(false);
     }
 }

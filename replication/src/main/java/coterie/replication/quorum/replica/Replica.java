@@ -23,8 +23,8 @@ import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
 import coterie.storage.Page;
 import coterie.storage.RecordLookup;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
-import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
 import coterie.storage.Stamp;
 import coterie.storage.StoreHint;
@@ -42,24 +42,24 @@ import org.jspecify.annotations.Nullable;
 public final class Replica {
 
     /** The most keys that one step of a listing may bring. */
-    static final int MAX_LISTED = 10_000;
+    static final int MAX_KEYS_PER_PAGE = 10_000;
 
     /** The longest pause that a bringer of hints is asked for. */
-    static final long LONGEST_PAUSE_MILLIS = 1_000;
+    static final long MAX_PAUSE_MILLIS = 1_000;
 
     private final ShardContext shard;
-    private final Completeness completeness;
+    private final DataLossTracker dataLossTracker;
 
     /**
-     * @param completeness whether what it holds is all that it was ever told
+     * @param dataLossTracker whether what it holds is all that it was ever told
      */
-    public Replica(ShardContext shard, Completeness completeness) {
+    public Replica(ShardContext shard, DataLossTracker dataLossTracker) {
         this.shard = shard;
-        this.completeness = completeness;
+        this.dataLossTracker = dataLossTracker;
     }
 
     public void read(NodeId from, PeerRequest.Read request) {
-        shard.budget().servedPeer();
+        shard.budget().recordPeerRequest();
         read(request, reply -> shard.reply(from, reply));
     }
 
@@ -67,81 +67,101 @@ public final class Replica {
     public void read(PeerRequest.Read request, Consumer<PeerReply.ReadReply> listener) {
         if (request.withHints()) {
             shard.engine()
-                    .readWithHints(request.key(), held -> listener.accept(reply(request, held)));
+                    .readWithHints(
+                            request.key(), lookup -> listener.accept(readReply(request, lookup)));
         } else {
-            shard.engine().read(request.key(), held -> listener.accept(reply(request, held)));
+            shard.engine()
+                    .read(request.key(), lookup -> listener.accept(readReply(request, lookup)));
         }
     }
 
-    private PeerReply.ReadReply reply(PeerRequest.Read request, RecordLookup held) {
-        if (!held.verified()) {
-            completeness.verify(request.key());
+    private PeerReply.ReadReply readReply(PeerRequest.Read request, RecordLookup lookup) {
+        if (!lookup.verified()) {
+            dataLossTracker.recoverRecord(request.key());
         }
-        int copies = held instanceof RecordLookup.Found found ? found.record().copies() : 0;
+        int replicaCount =
+                lookup instanceof RecordLookup.Found found ? found.record().replicaCount() : 0;
         boolean verified =
-                held.verified() && completeness.countsFor(request.key(), request.n(), request.r());
+                lookup.verified()
+                        && dataLossTracker.countsForStrictRead(
+                                request.key(), request.n(), request.r());
         PeerReply.ReadReply reply =
                 new PeerReply.ReadReply(
                         request.id(),
                         shard.epoch(),
-                        new SharedRecord(held.siblings(), copies),
+                        new ReplicatedRecord(lookup.siblings(), replicaCount),
                         verified);
-        VersionDigest known = request.known();
-        return known != null && known.equals(reply.record().digest(request.key()))
-                ? reply.asKnown()
+        VersionDigest knownDigest = request.knownDigest();
+        return knownDigest != null && knownDigest.equals(reply.record().digest(request.key()))
+                ? reply.asDigestMatch()
                 : reply;
     }
 
-    public void replicate(NodeId from, WriteRequest.Replicate request) {
+    public void storeReplicatedWrite(NodeId from, WriteRequest.Replicate request) {
         NodeId primary = request.hintFor();
-        NodeId holder = primary == null ? shard.self() : primary;
-        Reason rejection = rejection(request.epoch(), request.key(), holder);
+        NodeId intendedReplica = primary == null ? shard.self() : primary;
+        Reason rejection = rejectionReason(request.epoch(), request.key(), intendedReplica);
         if (rejection != null) {
             reject(from, request, rejection);
         } else if (primary == null || primary.equals(shard.self())) {
-            shard.budget().clientWrote(request.record().siblings().sizeBytes());
+            shard.budget().recordClientWrite(request.record().siblings().sizeBytes());
             Merge merge = new Merge(request.record(), false);
-            Slot slot = new Slot.Own(request.key());
-            store(from, slot, merge, request.timeoutMillis(), outcome -> stored(request, outcome));
-        } else if (shard.takesHints()) {
+            Slot slot = new Slot.LocalReplica(request.key());
+            store(
+                    from,
+                    slot,
+                    merge,
+                    request.timeoutMillis(),
+                    outcome -> replicationReply(request, outcome));
+        } else if (shard.areHintsEnabled()) {
             StoreHint hint = new StoreHint(request.record(), true);
             Slot slot = new Slot.Hint(primary, request.key());
-            store(from, slot, hint, request.timeoutMillis(), outcome -> stored(request, outcome));
+            store(
+                    from,
+                    slot,
+                    hint,
+                    request.timeoutMillis(),
+                    outcome -> replicationReply(request, outcome));
         } else {
             reject(from, request, Reason.MISDIRECTED);
         }
     }
 
-    public void replicate(NodeId from, WriteRequest.ReplicateDelta request) {
-        Reason rejection = rejection(request.epoch(), request.key(), shard.self());
+    public void storeReplicatedWrite(NodeId from, WriteRequest.ReplicateDelta request) {
+        Reason rejection = rejectionReason(request.epoch(), request.key(), shard.self());
         if (rejection != null) {
             reject(from, request, rejection);
             return;
         }
-        MergeDelta merge = new MergeDelta(request.delta(), request.copies());
-        shard.budget().clientWrote(merge.sizeBytes());
-        Slot slot = new Slot.Own(request.key());
-        store(from, slot, merge, request.timeoutMillis(), outcome -> stored(request, outcome));
+        MergeDelta merge = new MergeDelta(request.delta(), request.replicaCount());
+        shard.budget().recordClientWrite(merge.sizeBytes());
+        Slot slot = new Slot.LocalReplica(request.key());
+        store(
+                from,
+                slot,
+                merge,
+                request.timeoutMillis(),
+                outcome -> replicationReply(request, outcome));
     }
 
     /**
      * Why copies of the key are not for the holder, or null if they are. Where the sender goes by
      * another ring, that may be all that is wrong.
      */
-    private @Nullable Reason rejection(Epoch epoch, Key key, NodeId holder) {
-        if (shard.holders().isOne(shard.rings().partitionOf(key), holder)) {
+    private @Nullable Reason rejectionReason(Epoch epoch, Key key, NodeId intendedReplica) {
+        if (shard.placement().isReplica(shard.rings().partitionOf(key), intendedReplica)) {
             return null;
         }
         return epoch.equals(shard.epoch()) ? Reason.MISDIRECTED : Reason.OTHER_EPOCH;
     }
 
     private void reject(NodeId from, PeerRequest<?> request, Reason reason) {
-        shard.happened(Event.MISDIRECTED);
+        shard.recordEvent(Event.MISDIRECTED);
         shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
     }
 
-    private PeerReply stored(PeerRequest<?> request, UpdateOutcome outcome) {
-        if (outcome instanceof UpdateOutcome.Durable(Change.Differs _)) {
+    private PeerReply replicationReply(PeerRequest<?> request, UpdateOutcome outcome) {
+        if (outcome instanceof UpdateOutcome.Durable(Change.VersionMismatch _)) {
             return new PeerReply.Refused(request.id(), shard.epoch(), Reason.UNSUPPORTED);
         }
         return outcome instanceof UpdateOutcome.Durable
@@ -149,11 +169,12 @@ public final class Replica {
                 : new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
     }
 
-    public void deliver(NodeId from, WriteRequest.Deliver request) {
-        Reason rejection = rejection(request.epoch(), request.key(), shard.self());
+    public void storeHandedOffRecord(NodeId from, WriteRequest.DeliverHint request) {
+        Reason rejection = rejectionReason(request.epoch(), request.key(), shard.self());
         PartitionId partition = shard.rings().partitionOf(request.key());
         if (rejection == null
-                && !shard.holders().isToHold(partition, shard.self(), request.record().copies())) {
+                && !shard.placement()
+                        .shouldReceive(partition, shard.self(), request.record().replicaCount())) {
             // What this node is about to give up could not be handed over any more.
             rejection = Reason.MISDIRECTED;
         }
@@ -162,8 +183,13 @@ public final class Replica {
             return;
         }
         Merge merge = new Merge(request.record(), false);
-        Slot slot = new Slot.Own(request.key());
-        store(from, slot, merge, request.timeoutMillis(), outcome -> delivered(request, outcome));
+        Slot slot = new Slot.LocalReplica(request.key());
+        store(
+                from,
+                slot,
+                merge,
+                request.timeoutMillis(),
+                outcome -> handoffReply(request, outcome));
     }
 
     private void store(
@@ -171,7 +197,7 @@ public final class Replica {
             Slot slot,
             Update update,
             int timeoutMillis,
-            Function<UpdateOutcome, PeerReply> answer) {
+            Function<UpdateOutcome, PeerReply> toReply) {
         long deadline = shard.environment().nanos() + timeoutMillis * 1_000_000L;
         shard.engine()
                 .update(
@@ -179,46 +205,46 @@ public final class Replica {
                         update,
                         new UpdateListener() {
                             @Override
-                            public boolean isStillWanted() {
+                            public boolean isCallerWaiting() {
                                 return shard.environment().nanos() - deadline < 0;
                             }
 
                             @Override
-                            public boolean needsMerged() {
+                            public boolean needsOnApplied() {
                                 return false;
                             }
 
                             @Override
-                            public void completed(UpdateOutcome outcome) {
-                                shard.reply(from, answer.apply(outcome));
+                            public void onCompleted(UpdateOutcome outcome) {
+                                shard.reply(from, toReply.apply(outcome));
                             }
                         });
     }
 
     /** The receiver sets the pace of what it is brought. */
-    private PeerReply delivered(WriteRequest.Deliver request, UpdateOutcome outcome) {
+    private PeerReply handoffReply(WriteRequest.DeliverHint request, UpdateOutcome outcome) {
         if (!(outcome instanceof UpdateOutcome.Durable)) {
             return new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
         }
         long pauseNanos = shard.budget().spendOnWrite(request.record().siblings().sizeBytes());
-        int pauseMillis = (int) Math.min(LONGEST_PAUSE_MILLIS, pauseNanos / 1_000_000);
-        return new PeerReply.Delivered(request.id(), shard.epoch(), pauseMillis);
+        int pauseMillis = (int) Math.min(MAX_PAUSE_MILLIS, pauseNanos / 1_000_000);
+        return new PeerReply.HintDelivered(request.id(), shard.epoch(), pauseMillis);
     }
 
-    public void list(NodeId from, PeerRequest.ListKeys request) {
-        BucketProperties bucket = shard.rings().bucket(request.bucket());
-        Quorum read =
+    public void serveKeyListing(NodeId from, PeerRequest.ListKeys request) {
+        BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
+        Quorum readQuorum =
                 QuorumSpec.ofListing(bucket, bucket.r())
-                        .among(shard.rings().reads().claimingMembers());
+                        .resolve(shard.rings().readRing().nonStandbyCount());
         Listing listing =
                 new Listing(
                         request.partition(),
                         request.bucket(),
                         request.prefix(),
                         request.after(),
-                        Math.clamp(request.limit(), 1, MAX_LISTED),
+                        Math.clamp(request.limit(), 1, MAX_KEYS_PER_PAGE),
                         bucket.conflict() == Conflict.LAST_WRITE_WINS,
-                        shard.readMillis());
+                        shard.expiryCutoffMillis());
         shard.engine()
                 .scan(
                         listing,
@@ -235,18 +261,18 @@ public final class Replica {
                                                         shard.epoch(),
                                                         page.entries(),
                                                         page.resumeAfter(),
-                                                        completeness.countsFor(
+                                                        dataLossTracker.countsForStrictRead(
                                                                 request.partition(),
                                                                 request.bucket(),
-                                                                read.n(),
-                                                                read.required()))));
+                                                                readQuorum.n(),
+                                                                readQuorum.required()))));
     }
 
     /** Serves one page of a range read. */
-    public void range(NodeId from, ReadRange request) {
-        shard.budget().servedPeer();
+    public void serveRangeRead(NodeId from, ReadRange request) {
+        shard.budget().recordPeerRequest();
         // A repair may complete this replica, or a ring change empty it, while the scan waits.
-        boolean counted = counts(request.fetch());
+        boolean wasVerifiedBeforeScan = countsForQuorum(request.fetch());
         Epoch epoch = shard.epoch();
         Consumer<@Nullable Page<Scan.Entry, Key>> respond =
                 page -> {
@@ -255,33 +281,39 @@ public final class Replica {
                         shard.reply(
                                 from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
                     } else {
-                        shard.reply(from, page(request, page, counted && counts(request.fetch())));
+                        shard.reply(
+                                from,
+                                rangeReply(
+                                        request,
+                                        page,
+                                        wasVerifiedBeforeScan && countsForQuorum(request.fetch())));
                     }
                 };
-        shard.engine().scan(request.fetch().records(), respond);
+        shard.engine().scan(request.fetch().recordScan(), respond);
     }
 
-    private boolean counts(RangeFetch fetch) {
-        return completeness.countsFor(
+    private boolean countsForQuorum(RangeFetch fetch) {
+        return dataLossTracker.countsForStrictRead(
                 fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
     }
 
-    private PeerReply page(ReadRange request, Page<Scan.Entry, Key> page, boolean counts) {
+    private PeerReply rangeReply(
+            ReadRange request, Page<Scan.Entry, Key> page, boolean countsForQuorum) {
         List<RangeRow> rows =
                 page.entries().stream()
-                        .map(entry -> row(entry, request.fetch().withValues()))
+                        .map(entry -> toRow(entry, request.fetch().withValues()))
                         .toList();
         return new PeerReply.RangePage(
-                request.id(), shard.epoch(), rows, page.resumeAfter() != null, counts);
+                request.id(), shard.epoch(), rows, page.resumeAfter() != null, countsForQuorum);
     }
 
-    private static RangeRow row(Scan.Entry entry, boolean withValues) {
-        if (!entry.held().verified()) {
-            return RangeRow.unsettled(entry.key());
+    private static RangeRow toRow(Scan.Entry entry, boolean withValues) {
+        if (!entry.lookup().verified()) {
+            return RangeRow.requiringSingleKeyRead(entry.key());
         }
-        Siblings siblings = entry.held().siblings();
+        Siblings siblings = entry.lookup().siblings();
         // This digest covers the values, because folding can change a map without a new dot.
-        VersionDigest digest = new SharedRecord(siblings, 1).digest(entry.key());
+        VersionDigest digest = new ReplicatedRecord(siblings, 1).digest(entry.key());
         return new RangeRow(
                 entry.key().bytes(),
                 new Stamp(digest.high(), digest.low(), 0),

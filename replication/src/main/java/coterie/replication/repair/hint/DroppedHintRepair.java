@@ -1,12 +1,12 @@
 package coterie.replication.repair.hint;
 
-import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import java.util.ArrayDeque;
@@ -51,14 +51,14 @@ public final class DroppedHintRepair {
     static final long TIMEOUT_NANOS = 2_000_000_000L;
 
     /** How much of the time that has passed here has surely passed by the target's clock. */
-    private static final double SURE_SHARE = 0.98;
+    private static final double MIN_PEER_CLOCK_RATE = 0.98;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final ShardContext shard;
-    private final Map<PendingRepair, Since> proven = new TreeMap<>();
-    private final Deque<PendingRepair> due = new ArrayDeque<>();
-    private int outstanding;
+    private final Map<PendingRepair, HintsCleared> awaitingVerification = new TreeMap<>();
+    private final Deque<PendingRepair> repairsToQuery = new ArrayDeque<>();
+    private int queriesInFlight;
 
     public DroppedHintRepair(ShardContext shard) {
         this.shard = shard;
@@ -69,88 +69,97 @@ public final class DroppedHintRepair {
      *
      * @param commit the commit that last recorded the pending repair
      */
-    private record Since(long commit, long nanos) {}
+    private record HintsCleared(long commit, long nanos) {}
 
     /** Asks all targets in reach how things stand, unless that is in progress. */
-    public void pursue() {
+    public void checkPendingRepairs() {
         // In this order: a hint that was kept before the note then stands among the hints.
-        SortedMap<PendingRepair, Long> owed = shard.engine().owed();
-        Set<NodeId> targets =
-                shard.engine().hintCounts().stream()
-                        .map(HintCount::target)
+        SortedMap<PendingRepair, Long> pendingRepairs = shard.engine().pendingRepairs();
+        Set<NodeId> hintTargets =
+                shard.engine().hintBacklogs().stream()
+                        .map(HintBacklog::target)
                         .collect(Collectors.toCollection(TreeSet::new));
-        proven.keySet().retainAll(owed.keySet());
-        boolean areSettled = shard.holders().areSettled();
-        owed.forEach((missed, commit) -> {
-            boolean isMissed = missed.reason() == PendingRepair.Reason.MISSED_HINT;
-            if (isMissed && !shard.holders().isOne(missed.partition(), missed.peer())) {
+        awaitingVerification.keySet().retainAll(pendingRepairs.keySet());
+        boolean isRingSettled = shard.placement().isRebalanceComplete();
+        pendingRepairs.forEach((repair, commit) -> {
+            boolean isForDroppedHint = repair.reason() == PendingRepair.Reason.MISSED_HINT;
+            if (isForDroppedHint
+                    && !shard.placement().isReplica(repair.partition(), repair.peer())) {
                 // Nobody reads there any more, and those who took its place had it from all.
-                shard.engine().change(new PendingRepairChange.Settle(missed, commit), () -> {});
-            } else if (isMissed && areSettled) {
-                Since since = proven.get(missed);
-                boolean isNew = since == null || since.commit() != commit;
-                if (isNew && keepsForOthers(missed, targets)) {
-                    proven.remove(missed);
+                shard.engine()
+                        .updatePendingRepairs(
+                                new PendingRepairChange.MarkRepaired(repair, commit), () -> {});
+            } else if (isForDroppedHint && isRingSettled) {
+                HintsCleared hintsCleared = awaitingVerification.get(repair);
+                boolean isNew = hintsCleared == null || hintsCleared.commit() != commit;
+                if (isNew && hasHintsForOtherReplicas(repair, hintTargets)) {
+                    awaitingVerification.remove(repair);
                 } else if (isNew) {
-                    proven.put(missed, new Since(commit, shard.environment().nanos()));
+                    awaitingVerification.put(
+                            repair, new HintsCleared(commit, shard.environment().nanos()));
                 }
             }
         });
-        if (due.isEmpty()) {
-            due.addAll(proven.keySet());
+        if (repairsToQuery.isEmpty()) {
+            repairsToQuery.addAll(awaitingVerification.keySet());
         }
-        proceed();
+        sendDueQueries();
     }
 
     /** A record of the partition is damaged: what was proven may have rested on it. */
-    public void doubt(PartitionId partition) {
-        proven.keySet().removeIf(missed -> missed.partition().equals(partition));
+    public void onCorruptRecord(PartitionId partition) {
+        awaitingVerification.keySet().removeIf(repair -> repair.partition().equals(partition));
     }
 
-    private boolean keepsForOthers(PendingRepair missed, Set<NodeId> targets) {
-        return targets.stream()
+    private boolean hasHintsForOtherReplicas(PendingRepair repair, Set<NodeId> hintTargets) {
+        return hintTargets.stream()
                 .anyMatch(target ->
-                        !target.equals(missed.peer())
-                                && (shard.holders().isOne(missed.partition(), target)
+                        !target.equals(repair.peer())
+                                && (shard.placement().isReplica(repair.partition(), target)
                                         || !shard.rings().topology().hasMember(target)));
     }
 
     /** The shard goes by another epoch: whom a target must be compared with may have changed. */
-    public void ringChanged() {
-        proven.clear();
-        due.clear();
+    public void onRingChanged() {
+        awaitingVerification.clear();
+        repairsToQuery.clear();
     }
 
-    private void proceed() {
-        while (outstanding < MAX_REQUESTS && !due.isEmpty()) {
-            PendingRepair missed = due.remove();
-            Since since = proven.get(missed);
-            if (since != null && shard.isInReach(missed.peer())) {
-                outstanding++;
-                ask(missed, since);
+    private void sendDueQueries() {
+        while (queriesInFlight < MAX_REQUESTS && !repairsToQuery.isEmpty()) {
+            PendingRepair repair = repairsToQuery.remove();
+            HintsCleared hintsCleared = awaitingVerification.get(repair);
+            if (hintsCleared != null && shard.isResponsive(repair.peer())) {
+                queriesInFlight++;
+                queryTarget(repair, hintsCleared);
             }
         }
     }
 
-    private void heard(PendingRepair missed, Since since, boolean isVerified) {
-        outstanding--;
-        if (isVerified && since.equals(proven.get(missed))) {
-            shard.happened(Event.MISSED_HINT_MADE_GOOD);
-            shard.engine().change(new PendingRepairChange.Settle(missed, since.commit()), () -> {});
+    private void onQueryResult(
+            PendingRepair repair, HintsCleared hintsCleared, boolean isVerified) {
+        queriesInFlight--;
+        if (isVerified && hintsCleared.equals(awaitingVerification.get(repair))) {
+            shard.recordEvent(Event.LOST_HINT_REPAIRED);
+            shard.engine()
+                    .updatePendingRepairs(
+                            new PendingRepairChange.MarkRepaired(repair, hintsCleared.commit()),
+                            () -> {});
         }
-        proceed();
+        sendDueQueries();
     }
 
-    private void ask(PendingRepair missed, Since since) {
+    private void queryTarget(PendingRepair repair, HintsCleared hintsCleared) {
         // A duration, because the two have no common clock. In transit it only becomes too short.
-        long sureNanos = (long) ((shard.environment().nanos() - since.nanos()) * SURE_SHARE);
-        int millis = (int) Math.min(Integer.MAX_VALUE, sureNanos / NANOS_PER_MILLI);
-        new Call(shard, missed.peer(), TIMEOUT_NANOS)
+        long minElapsedNanos =
+                (long) ((shard.environment().nanos() - hintsCleared.nanos()) * MIN_PEER_CLOCK_RATE);
+        int withinMillis = (int) Math.min(Integer.MAX_VALUE, minElapsedNanos / NANOS_PER_MILLI);
+        new PeerCall(shard, repair.peer(), TIMEOUT_NANOS)
                 .send(
                         id ->
                                 new RepairRequest.VerifiedWithAll(
-                                        id, shard.epoch(), missed.partition(), millis),
-                        verified -> heard(missed, since, verified.withAll()),
-                        _ -> heard(missed, since, false));
+                                        id, shard.epoch(), repair.partition(), withinMillis),
+                        reply -> onQueryResult(repair, hintsCleared, reply.isVerified()),
+                        _ -> onQueryResult(repair, hintsCleared, false));
     }
 }

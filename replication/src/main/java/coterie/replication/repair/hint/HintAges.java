@@ -1,6 +1,6 @@
 package coterie.replication.repair.hint;
 
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import java.util.List;
 
 /**
@@ -14,7 +14,7 @@ import java.util.List;
 public final class HintAges {
 
     /** No hint is kept. */
-    public static final long NONE = -1;
+    public static final long NO_HINTS = -1;
 
     /** There is one of which the age is not known. */
     public static final long UNKNOWN = Long.MAX_VALUE;
@@ -24,26 +24,28 @@ public final class HintAges {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private long differenceMillis;
+    private long clockOffsetMillis;
     private long trustedFromMillis = Long.MAX_VALUE;
 
-    /** The age of the oldest hint in milliseconds, at least so much, {@link #NONE} or unknown. */
-    public long oldestMillis(long nowNanos, long wallMillis, List<HintCount> hints) {
-        long difference = wallMillis - nowNanos / NANOS_PER_MILLI;
+    /**
+     * The age of the oldest hint in milliseconds, at least so much, {@link #NO_HINTS} or unknown.
+     */
+    public long oldestAgeMillis(long nowNanos, long wallMillis, List<HintBacklog> hints) {
+        long offsetMillis = wallMillis - nowNanos / NANOS_PER_MILLI;
         if (hints.isEmpty()) {
-            differenceMillis = difference;
+            clockOffsetMillis = offsetMillis;
             trustedFromMillis = wallMillis;
-            return NONE;
+            return NO_HINTS;
         }
         long oldest = Long.MAX_VALUE;
-        for (HintCount count : hints) {
-            oldest = Math.min(oldest, count.oldestSinceMillis());
+        for (HintBacklog count : hints) {
+            oldest = Math.min(oldest, count.oldestCreatedAtMillis());
         }
-        boolean jumped = Math.abs(difference - differenceMillis) > TOLERANCE_MILLIS / 2;
+        boolean jumped = Math.abs(offsetMillis - clockOffsetMillis) > TOLERANCE_MILLIS / 2;
         if (jumped) {
             trustedFromMillis = Long.MAX_VALUE;
         }
-        boolean isOfNow = oldest >= trustedFromMillis && oldest <= wallMillis;
-        return isOfNow ? wallMillis - oldest + TOLERANCE_MILLIS : UNKNOWN;
+        boolean isTimestampTrusted = oldest >= trustedFromMillis && oldest <= wallMillis;
+        return isTimestampTrusted ? wallMillis - oldest + TOLERANCE_MILLIS : UNKNOWN;
     }
 }

@@ -3,7 +3,7 @@ package coterie.replication.repair.hint;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
-import coterie.storage.HintCount;
+import coterie.storage.HintBacklog;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -16,18 +16,18 @@ import java.util.TreeMap;
  */
 public final class HintDelivery {
 
-    static final long LOOK_NANOS = 1_000_000_000L;
+    static final long POLL_INTERVAL_NANOS = 1_000_000_000L;
 
-    private static final Backoff RETRIES = new Backoff(LOOK_NANOS, 30_000_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(POLL_INTERVAL_NANOS, 30_000_000_000L);
 
     private final ShardContext shard;
-    private final Map<NodeId, Attempts> targets = new TreeMap<>();
+    private final Map<NodeId, RetryState> retryStateByTarget = new TreeMap<>();
 
     public HintDelivery(ShardContext shard) {
         this.shard = shard;
     }
 
-    private final class Attempts {
+    private final class RetryState {
         private boolean inProgress;
         private int failures;
         private long notBeforeNanos = shard.environment().nanos();
@@ -40,44 +40,51 @@ public final class HintDelivery {
 
     /** Looks now, and at every interval from now on. */
     public void start() {
-        look();
-        shard.environment().onBeat(LOOK_NANOS, this::start);
+        startDueSessions();
+        shard.environment().scheduleAligned(POLL_INTERVAL_NANOS, this::start);
     }
 
     /** The peer is there: what kept it from its hints may be over. */
-    public void back(NodeId peer) {
-        Attempts attempts = targets.get(peer);
-        if (attempts != null) {
-            attempts.reset();
+    public void onPeerReachable(NodeId peer) {
+        RetryState retryState = retryStateByTarget.get(peer);
+        if (retryState != null) {
+            retryState.reset();
         }
-        look();
+        startDueSessions();
     }
 
     /**
      * The shard goes by another epoch: whoever could not take hints may not need to, and others may
      * have to take them.
      */
-    public void ringChanged() {
-        targets.values().forEach(Attempts::reset);
-        look();
+    public void onRingChanged() {
+        retryStateByTarget.values().forEach(RetryState::reset);
+        startDueSessions();
     }
 
     /** Whether hints for the target are for others now, wherever it is. */
-    private boolean isForOthers(NodeId target) {
-        return !shard.rings().topology().hasMember(target) || shard.holders().isHandingOver();
+    private boolean needsRerouting(NodeId target) {
+        return !shard.rings().topology().hasMember(target) || shard.placement().isHandingOver();
     }
 
-    private void look() {
-        for (HintCount count : shard.engine().hintCounts()) {
-            Attempts attempts = targets.computeIfAbsent(count.target(), _ -> new Attempts());
-            boolean inReach = shard.isInReach(count.target());
-            boolean due = shard.environment().nanos() - attempts.notBeforeNanos >= 0;
-            boolean isForOthers = isForOthers(count.target());
-            if (!attempts.inProgress
+    private void startDueSessions() {
+        for (HintBacklog count : shard.engine().hintBacklogs()) {
+            RetryState retryState =
+                    retryStateByTarget.computeIfAbsent(count.target(), _ -> new RetryState());
+            boolean isResponsive = shard.isResponsive(count.target());
+            boolean due = shard.environment().nanos() - retryState.notBeforeNanos >= 0;
+            boolean needsRerouting = needsRerouting(count.target());
+            if (!retryState.inProgress
                     && due
-                    && (inReach || isForOthers || isTooOld(count.oldestSinceMillis()))) {
-                attempts.inProgress = true;
-                new HintSession(shard, count.target(), inReach, well -> ended(attempts, well))
+                    && (isResponsive
+                            || needsRerouting
+                            || isTooOld(count.oldestCreatedAtMillis()))) {
+                retryState.inProgress = true;
+                new HintSession(
+                                shard,
+                                count.target(),
+                                isResponsive,
+                                succeeded -> onSessionEnded(retryState, succeeded))
                         .start();
             }
         }
@@ -88,13 +95,14 @@ public final class HintDelivery {
                 > shard.settings().hints().maxAgeMillis();
     }
 
-    private void ended(Attempts attempts, boolean well) {
-        attempts.inProgress = false;
-        if (well) {
-            attempts.reset();
+    private void onSessionEnded(RetryState retryState, boolean succeeded) {
+        retryState.inProgress = false;
+        if (succeeded) {
+            retryState.reset();
         } else {
-            attempts.notBeforeNanos =
-                    shard.environment().nanos() + RETRIES.ceilingNanos(attempts.failures++);
+            retryState.notBeforeNanos =
+                    shard.environment().nanos()
+                            + RETRY_BACKOFF.maxDelayNanos(retryState.failures++);
         }
     }
 }

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * and dropped only after one of them has stored it durably.
  *
  * <p>If a ring change has moved the key away from the target, the hint goes to the current replicas
- * ({@link RerouteHint}). It waits while that change can still be cancelled: the target may already
- * have handed over the partition, and would keep whatever arrives later. A node that leaves in the
- * change does not wait. It sends to other nodes whatever it cannot deliver to the target.
+ * ({@link HintRerouteOperation}). It waits while that change can still be cancelled: the target may
+ * already have handed over the partition, and would keep whatever arrives later. A node that leaves
+ * in the change does not wait. It sends to other nodes whatever it cannot deliver to the target.
  */
 final class HintSession extends DeliveryOperation<Boolean> {
 
@@ -48,134 +48,140 @@ final class HintSession extends DeliveryOperation<Boolean> {
     static final long PAGE_BYTES = 2L << 20;
 
     /** After which a session ends; the next one goes on. */
-    static final long LONGEST_NANOS = 10_000_000_000L;
+    static final long MAX_DURATION_NANOS = 10_000_000_000L;
 
     private final NodeId target;
-    private final boolean inReach;
-    private final Deque<HintScan.Entry> ahead = new ArrayDeque<>();
+    private final boolean isTargetResponsive;
+    private final Deque<HintScan.Entry> readAhead = new ArrayDeque<>();
     private @Nullable Long resumeAfter = 0L;
     private boolean reading;
-    private boolean leftOver;
-    private boolean hasMovedAny;
+    private boolean hasSkippedHints;
+    private boolean hasDeliveredAny;
 
     /**
-     * @param inReach whether hints can be brought to the target, or only the oldest be looked after
+     * @param isTargetResponsive whether hints can be brought to the target, or only the oldest be
+     *     looked after
      * @param listener hears at the end whether all went well
      */
-    HintSession(ShardContext shard, NodeId target, boolean inReach, Consumer<Boolean> listener) {
-        super(shard, LONGEST_NANOS, listener);
+    HintSession(
+            ShardContext shard,
+            NodeId target,
+            boolean isTargetResponsive,
+            Consumer<Boolean> listener) {
+        super(shard, MAX_DURATION_NANOS, listener);
         this.target = target;
-        this.inReach = inReach;
+        this.isTargetResponsive = isTargetResponsive;
     }
 
     void start() {
         armDeadline();
-        proceed();
+        sendMoreOrFinish();
     }
 
     @Override
-    protected void proceed() {
-        while (hasRoom() && !ahead.isEmpty()) {
-            treat(ahead.remove());
+    protected void sendMoreOrFinish() {
+        while (canSendMore() && !readAhead.isEmpty()) {
+            processHint(readAhead.remove());
         }
         Long after = resumeAfter;
-        if (hasEnded() || reading || !ahead.isEmpty()) {
+        if (hasEnded() || reading || !readAhead.isEmpty()) {
             return;
         }
-        if (after != null && hasRoom()) {
+        if (after != null && canSendMore()) {
             reading = true;
-            int maxHints = inReach ? PAGE_HINTS : WINDOW;
-            shard().engine().scan(new HintScan(target, after, maxHints, PAGE_BYTES), this::read);
+            int maxHints = isTargetResponsive ? PAGE_HINTS : MAX_IN_FLIGHT;
+            shard().engine()
+                    .scan(new HintScan(target, after, maxHints, PAGE_BYTES), this::onPageRead);
         } else if (after == null && isIdle()) {
-            finish(!leftOver);
+            finish(!hasSkippedHints);
         }
     }
 
-    private void read(@Nullable Page<HintScan.Entry, Long> page) {
+    private void onPageRead(@Nullable Page<HintScan.Entry, Long> page) {
         reading = false;
         if (page == null) {
             finish(false);
             return;
         }
-        ahead.addAll(page.entries());
+        readAhead.addAll(page.entries());
         resumeAfter = page.resumeAfter();
-        proceed();
+        sendMoreOrFinish();
     }
 
     /** Each hint that was read is charged once, whatever becomes of it. */
-    private void treat(HintScan.Entry entry) {
-        long costBytes = weightBytes(entry);
+    private void processHint(HintScan.Entry entry) {
+        long costBytes = accountedBytes(entry);
         boolean tooOld = isTooOld(entry.hint());
         PartitionId partition = shard().rings().partitionOf(entry.key());
-        int copies = entry.hint().record().copies();
-        if (tooOld && !entry.hint().counted()) {
-            giveUp(entry);
-        } else if (isMisaimed(partition, copies)) {
+        int replicaCount = entry.hint().record().replicaCount();
+        if (tooOld && !entry.hint().countsTowardsQuorum()) {
+            dropExpired(entry);
+        } else if (needsRerouting(partition, replicaCount)) {
             reroute(entry);
-        } else if (!shard().holders().isToHold(partition, target, copies)) {
+        } else if (!shard().placement().shouldReceive(partition, target, replicaCount)) {
             // It loses the partition, unless the change is cancelled yet.
-            leftOver = true;
-        } else if (inReach) {
-            deliver(entry);
+            hasSkippedHints = true;
+        } else if (isTargetResponsive) {
+            sendHintToTarget(entry);
         } else if (tooOld) {
-            offer(entry);
+            offerToOtherPrimary(entry);
         } else {
             // Those that follow are younger.
-            costBytes += ahead.stream().mapToLong(HintSession::weightBytes).sum();
-            ahead.clear();
+            costBytes += readAhead.stream().mapToLong(HintSession::accountedBytes).sum();
+            readAhead.clear();
             resumeAfter = null;
         }
         pause(shard().budget().spendOnHint(costBytes));
     }
 
-    private static long weightBytes(HintScan.Entry entry) {
-        return Hint.weightBytes(entry.key(), entry.hint().record());
+    private static long accountedBytes(HintScan.Entry entry) {
+        return Hint.accountedBytes(entry.key(), entry.hint().record());
     }
 
     private boolean isTooOld(Hint hint) {
-        return shard().environment().wallMillis() - hint.sinceMillis()
+        return shard().environment().wallMillis() - hint.createdAtMillis()
                 > shard().settings().hints().maxAgeMillis();
     }
 
     /** Whether it is to go to others than its target. */
-    private boolean isMisaimed(PartitionId partition, int copies) {
-        ReplicaPlacement holders = shard().holders();
-        return holders.isHandingOver()
-                ? !inReach || !holders.isToHold(partition, target, copies)
-                : !holders.isOne(partition, target, copies);
+    private boolean needsRerouting(PartitionId partition, int replicaCount) {
+        ReplicaPlacement placement = shard().placement();
+        return placement.isHandingOver()
+                ? !isTargetResponsive || !placement.shouldReceive(partition, target, replicaCount)
+                : !placement.isReplica(partition, target, replicaCount);
     }
 
     private void reroute(HintScan.Entry entry) {
-        Consumer<Boolean> ended =
-                begin(
-                        weightBytes(entry),
+        Consumer<Boolean> onDone =
+                trackInFlight(
+                        accountedBytes(entry),
                         isDone -> {
-                            leftOver |= !isDone;
+                            hasSkippedHints |= !isDone;
                             if (isDone) {
-                                shard().happened(Event.HINT_REROUTED);
-                                remove(entry);
+                                shard().recordEvent(Event.HINT_REROUTED);
+                                removeDeliveredHint(entry);
                             }
                         });
-        new RerouteHint(
+        new HintRerouteOperation(
                         shard(),
                         entry,
                         rerouted -> {
                             pause(rerouted.pauseNanos());
-                            ended.accept(rerouted.isDone());
+                            onDone.accept(rerouted.canRemoveHint());
                         })
                 .start();
     }
 
-    private void deliver(HintScan.Entry entry) {
-        bring(
+    private void sendHintToTarget(HintScan.Entry entry) {
+        deliverRecord(
                 target,
                 entry.key(),
-                entry.hint().record().shared(),
-                isHeld -> {
-                    if (isHeld) {
-                        shard().happened(Event.HINT_DELIVERED);
-                        shard().latencies().behind(target, shard().environment().nanos());
-                        remove(entry);
+                entry.hint().record().toReplicated(),
+                isStored -> {
+                    if (isStored) {
+                        shard().recordEvent(Event.HINT_DELIVERED);
+                        shard().latencies().markStale(target, shard().environment().nanos());
+                        removeDeliveredHint(entry);
                     } else {
                         finish(false);
                     }
@@ -187,62 +193,67 @@ final class HintSession extends DeliveryOperation<Boolean> {
      * the ring changes it has to be one by both rings: a newcomer whose change is cancelled goes,
      * with what it alone holds.
      */
-    private void offer(HintScan.Entry entry) {
+    private void offerToOtherPrimary(HintScan.Entry entry) {
         Key key = entry.key();
         List<PreferenceList> lists =
-                shard().rings().writeLists(key, entry.hint().record().copies());
+                shard().rings().writePreferenceLists(key, entry.hint().record().replicaCount());
         for (NodeId primary : lists.getFirst().primaries()) {
             if (!lists.getLast().isPrimary(primary)) {
                 continue;
             }
-            boolean isInReach = primary.equals(shard().self()) || shard().isInReach(primary);
-            if (!primary.equals(target) && isInReach) {
-                bring(
+            boolean isAvailable = primary.equals(shard().self()) || shard().isResponsive(primary);
+            if (!primary.equals(target) && isAvailable) {
+                deliverRecord(
                         primary,
                         key,
-                        entry.hint().record().shared(),
-                        isHeld -> offered(entry, isHeld));
+                        entry.hint().record().toReplicated(),
+                        isStored -> onOfferResult(entry, isStored));
                 return;
             }
         }
-        leftOver = true;
+        hasSkippedHints = true;
     }
 
-    private void offered(HintScan.Entry entry, boolean isHeld) {
-        if (isHeld) {
-            shard().happened(Event.HINT_OFFERED);
-            shard().engine().update(slot(entry), new MarkHintExpirable(expected(entry)), _ -> {});
+    private void onOfferResult(HintScan.Entry entry, boolean isStored) {
+        if (isStored) {
+            shard().recordEvent(Event.HINT_STORED_BY_OTHER_PRIMARY);
+            shard().engine()
+                    .update(slot(entry), new MarkHintExpirable(expectedVersion(entry)), _ -> {});
         } else {
             finish(false);
         }
     }
 
     /** What is given up is noted first: a crash in between must not make the loss a silent one. */
-    private void giveUp(HintScan.Entry entry) {
-        shard().happened(Event.HINT_EXPIRED);
-        PendingRepair owed =
+    private void dropExpired(HintScan.Entry entry) {
+        shard().recordEvent(Event.HINT_EXPIRED);
+        PendingRepair pendingRepair =
                 new PendingRepair(
                         shard().rings().partitionOf(entry.key()),
                         target,
                         PendingRepair.Reason.MISSED_HINT);
-        Consumer<Boolean> noted =
-                begin(
+        Consumer<Boolean> onRecorded =
+                trackInFlight(
                         0,
                         _ ->
                                 shard().engine()
                                         .update(
                                                 slot(entry),
-                                                new ExpireHint(expected(entry)),
+                                                new ExpireHint(expectedVersion(entry)),
                                                 _ -> {}));
-        shard().engine().change(new PendingRepairChange.Note(owed), () -> noted.accept(true));
+        shard().engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.MarkPending(pendingRepair),
+                        () -> onRecorded.accept(true));
     }
 
-    private void remove(HintScan.Entry entry) {
-        hasMovedAny = true;
-        shard().engine().update(slot(entry), new RemoveDeliveredHint(expected(entry)), _ -> {});
+    private void removeDeliveredHint(HintScan.Entry entry) {
+        hasDeliveredAny = true;
+        shard().engine()
+                .update(slot(entry), new RemoveDeliveredHint(expectedVersion(entry)), _ -> {});
     }
 
-    private static ExpectedVersion expected(HintScan.Entry entry) {
+    private static ExpectedVersion expectedVersion(HintScan.Entry entry) {
         return ExpectedVersion.of(entry.key(), entry.hint().record());
     }
 
@@ -252,7 +263,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
 
     /** Large hints keep the window full all the time, so that alone is no reason to back off. */
     @Override
-    protected void expired() {
-        finish(hasMovedAny || !isFull());
+    protected void onDeadline() {
+        finish(hasDeliveredAny || !isSendWindowFull());
     }
 }

@@ -21,42 +21,48 @@ import java.util.TreeSet;
 public final class HintWriter {
 
     /** After which a note that was not stored is written again at the next occasion. */
-    public static final long NOTE_TIMEOUT_NANOS = 5_000_000_000L;
+    public static final long RECORD_REPAIR_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ShardContext shard;
-    private final Set<PendingRepair> noting = new TreeSet<>();
+    private final Set<PendingRepair> repairsBeingRecorded = new TreeSet<>();
 
     public HintWriter(ShardContext shard) {
         this.shard = shard;
     }
 
     /** Keeps the record for a primary that has not acknowledged it. */
-    public void keep(NodeId primary, Key key, StoredRecord record) {
-        if (shard.takesHints()) {
-            shard.happened(Event.HINT_KEPT);
-            StoreHint hint = new StoreHint(record.shared(), false);
+    public void store(NodeId primary, Key key, StoredRecord record) {
+        if (shard.areHintsEnabled()) {
+            shard.recordEvent(Event.HINT_STORED);
+            StoreHint hint = new StoreHint(record.toReplicated(), false);
             shard.engine()
                     .update(
                             new Slot.Hint(primary, key),
                             hint,
                             outcome -> {
                                 if (!(outcome instanceof UpdateOutcome.Durable)) {
-                                    missed(primary, key);
+                                    recordPendingRepair(primary, key);
                                 }
                             });
         }
     }
 
     /** No hint could be kept: a comparison with the primary is noted as owed in its place. */
-    private void missed(NodeId primary, Key key) {
+    private void recordPendingRepair(NodeId primary, Key key) {
         PartitionId partition = shard.rings().partitionOf(key);
-        PendingRepair owed =
+        PendingRepair pendingRepair =
                 new PendingRepair(partition, primary, PendingRepair.Reason.MISSED_HINT);
         // A note on its way to the disk will be later than this miss, so it serves for it as well.
-        if (noting.add(owed)) {
-            shard.happened(Event.HINT_MISSED);
-            shard.engine().change(new PendingRepairChange.Note(owed), () -> noting.remove(owed));
-            shard.environment().after(NOTE_TIMEOUT_NANOS, () -> noting.remove(owed));
+        if (repairsBeingRecorded.add(pendingRepair)) {
+            shard.recordEvent(Event.HINT_NOT_STORED);
+            shard.engine()
+                    .updatePendingRepairs(
+                            new PendingRepairChange.MarkPending(pendingRepair),
+                            () -> repairsBeingRecorded.remove(pendingRepair));
+            shard.environment()
+                    .schedule(
+                            RECORD_REPAIR_TIMEOUT_NANOS,
+                            () -> repairsBeingRecorded.remove(pendingRepair));
         }
     }
 }

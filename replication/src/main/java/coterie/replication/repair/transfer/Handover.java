@@ -1,9 +1,9 @@
 package coterie.replication.repair.transfer;
 
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Backoff;
-import coterie.replication.shard.PageLoop;
+import coterie.replication.shard.PartitionScanner;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -35,45 +35,49 @@ final class Handover {
 
     static final long PAGE_BYTES = 512L << 10;
 
-    private static final Backoff RETRIES = new Backoff(500_000_000L, 10_000_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(500_000_000L, 10_000_000_000L);
 
     /** For a record that stays until it is verified, which takes all replicas. */
-    private static final Backoff UNVERIFIED_RETRIES =
-            new Backoff(500_000_000L, HandoverScheduler.LOOK_NANOS);
+    private static final Backoff UNVERIFIED_RETRY_BACKOFF =
+            new Backoff(500_000_000L, HandoverScheduler.RECHECK_INTERVAL_NANOS);
 
     private final ShardContext shard;
-    private final Completeness completeness;
+    private final DataLossTracker dataLossTracker;
     private final PartitionId partition;
-    private final boolean drops;
+    private final boolean shouldDrop;
     private final Epoch epoch;
-    private final int place;
-    private final PageLoop<Scan.Entry> pages;
-    private boolean isAgain;
-    private boolean isUnsure;
+    private final int preferenceListIndex;
+    private final PartitionScanner<Scan.Entry> pages;
+    private boolean needsRescan;
+    private boolean hasUnverifiedRecords;
     private int failures;
 
     /**
-     * @param drops whether the records are dropped in the end
+     * @param shouldDrop whether the records are dropped in the end
      */
-    Handover(ShardContext shard, Completeness completeness, PartitionId partition, boolean drops) {
+    Handover(
+            ShardContext shard,
+            DataLossTracker dataLossTracker,
+            PartitionId partition,
+            boolean shouldDrop) {
         this.shard = shard;
-        this.completeness = completeness;
+        this.dataLossTracker = dataLossTracker;
         this.partition = partition;
-        this.drops = drops;
+        this.shouldDrop = shouldDrop;
         this.epoch = shard.epoch();
-        this.place = placeOf(shard, partition);
+        this.preferenceListIndex = preferenceListIndex(shard, partition);
         this.pages =
-                new PageLoop<>(
+                new PartitionScanner<>(
                         shard,
                         after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
-                        this::isCurrent);
+                        this::isEpochCurrent);
     }
 
     /** The place of this node by the ring of reads, or one behind the last. */
-    static int placeOf(ShardContext shard, PartitionId partition) {
-        List<NodeId> now = shard.holders().now(partition);
-        int place = now.indexOf(shard.self());
-        return place < 0 ? StoredRecord.MAX_COPIES : place;
+    static int preferenceListIndex(ShardContext shard, PartitionId partition) {
+        List<NodeId> replicas = shard.placement().readReplicas(partition);
+        int preferenceListIndex = replicas.indexOf(shard.self());
+        return preferenceListIndex < 0 ? StoredRecord.MAX_REPLICA_COUNT : preferenceListIndex;
     }
 
     PartitionId partition() {
@@ -82,8 +86,8 @@ final class Handover {
 
     /** Counts a failed attempt, and returns the pause before the next. */
     long nextPauseNanos() {
-        return (isUnsure ? UNVERIFIED_RETRIES : RETRIES)
-                .nanos(failures++, shard.environment().random());
+        return (hasUnverifiedRecords ? UNVERIFIED_RETRY_BACKOFF : RETRY_BACKOFF)
+                .jitteredDelayNanos(failures++, shard.environment().random());
     }
 
     /**
@@ -96,23 +100,27 @@ final class Handover {
             scan(listener);
             return;
         }
-        isAgain = false;
-        isUnsure = false;
+        needsRescan = false;
+        hasUnverifiedRecords = false;
         shard.engine()
-                .tree(
+                .readTreeNode(
                         TreeQuery.root(partition, 1),
-                        all ->
+                        allRecords ->
                                 shard.engine()
-                                        .tree(
-                                                TreeQuery.root(partition, place + 1),
-                                                own -> {
-                                                    boolean isNone =
-                                                            all != null
-                                                                    && own != null
-                                                                    && all.trusted()
-                                                                    && own.trusted()
-                                                                    && all.own().equals(own.own());
-                                                    if (isNone) {
+                                        .readTreeNode(
+                                                TreeQuery.root(partition, preferenceListIndex + 1),
+                                                ownedRecords -> {
+                                                    boolean hasNoSurplus =
+                                                            allRecords != null
+                                                                    && ownedRecords != null
+                                                                    && allRecords.trusted()
+                                                                    && ownedRecords.trusted()
+                                                                    && allRecords
+                                                                            .digest()
+                                                                            .equals(
+                                                                                    ownedRecords
+                                                                                            .digest());
+                                                    if (hasNoSurplus) {
                                                         listener.accept(true);
                                                     } else {
                                                         scan(listener);
@@ -120,7 +128,7 @@ final class Handover {
                                                 }));
     }
 
-    private boolean isCurrent() {
+    private boolean isEpochCurrent() {
         return shard.epoch().equals(epoch);
     }
 
@@ -128,44 +136,44 @@ final class Handover {
         pages.run(
                 (page, next) -> handOver(page, next, listener),
                 () -> {
-                    if (isCurrent() && isAgain) {
+                    if (isEpochCurrent() && needsRescan) {
                         // What was dropped is gone when a look through all of it finds nothing.
                         attempt(listener);
                     } else {
-                        listener.accept(isCurrent() && !isUnsure);
+                        listener.accept(isEpochCurrent() && !hasUnverifiedRecords);
                     }
                 });
     }
 
     private void handOver(
             Page<Scan.Entry, Key> page, LongConsumer next, Consumer<Boolean> listener) {
-        List<HandoverPage.One> beyond = new ArrayList<>();
+        List<PageHandover.SurplusRecord> surplus = new ArrayList<>();
         for (Scan.Entry entry : page.entries()) {
-            if (entry.held() instanceof RecordLookup.Found(StoredRecord record)
-                    && record.copies() <= place) {
-                if (drops && !record.verified()) {
-                    isUnsure = true;
-                    completeness.verify(entry.key());
+            if (entry.lookup() instanceof RecordLookup.Found(StoredRecord record)
+                    && record.replicaCount() <= preferenceListIndex) {
+                if (shouldDrop && !record.verified()) {
+                    hasUnverifiedRecords = true;
+                    dataLossTracker.recoverRecord(entry.key());
                 } else {
-                    beyond.add(new HandoverPage.One(entry.key(), record));
+                    surplus.add(new PageHandover.SurplusRecord(entry.key(), record));
                 }
             }
         }
-        long wait = shard.budget().spend(BackgroundBudget.costBytes(page));
-        if (beyond.isEmpty()) {
-            next.accept(wait);
+        long waitNanos = shard.budget().spend(BackgroundBudget.readCostBytes(page));
+        if (surplus.isEmpty()) {
+            next.accept(waitNanos);
             return;
         }
-        Consumer<HandoverPage.Outcome> ended =
+        Consumer<PageHandover.Outcome> onOutcome =
                 outcome -> {
-                    if (outcome == HandoverPage.Outcome.FAILED) {
+                    if (outcome == PageHandover.Outcome.FAILED) {
                         listener.accept(false);
                     } else {
-                        isAgain |= drops;
+                        needsRescan |= shouldDrop;
                         failures = 0;
                         next.accept(shard.budget().spend(0));
                     }
                 };
-        new HandoverPage(shard, partition, beyond, drops, ended).start();
+        new PageHandover(shard, partition, surplus, shouldDrop, onOutcome).start();
     }
 }

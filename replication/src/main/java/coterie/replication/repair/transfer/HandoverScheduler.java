@@ -1,6 +1,6 @@
 package coterie.replication.repair.transfer;
 
-import coterie.replication.quorum.replica.Completeness;
+import coterie.replication.quorum.replica.DataLossTracker;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.PartitionId;
@@ -23,91 +23,92 @@ final class HandoverScheduler {
     static final int MAX_RUNNING = 4;
 
     /** After which it looks again. */
-    static final long LOOK_NANOS = 60_000_000_000L;
+    static final long RECHECK_INTERVAL_NANOS = 60_000_000_000L;
 
     private final ShardContext shard;
-    private final Completeness completeness;
+    private final DataLossTracker dataLossTracker;
     private final List<PartitionId> partitions;
-    private final Runnable progress;
-    private final NavigableSet<PartitionId> left = new TreeSet<>();
+    private final Runnable onProgress;
+    private final NavigableSet<PartitionId> remaining = new TreeSet<>();
     private final JobQueue<Handover, Boolean> jobs;
 
     /**
      * @param partitions those of the shard
-     * @param progress is run when there is less left
+     * @param onProgress is run when there is less left
      */
     HandoverScheduler(
             ShardContext shard,
-            Completeness completeness,
+            DataLossTracker dataLossTracker,
             List<PartitionId> partitions,
-            Runnable progress) {
+            Runnable onProgress) {
         this.shard = shard;
-        this.completeness = completeness;
+        this.dataLossTracker = dataLossTracker;
         this.partitions = partitions;
-        this.progress = progress;
+        this.onProgress = onProgress;
         this.jobs =
-                new JobQueue<>(shard.environment(), MAX_RUNNING, Handover::attempt, this::ended);
-        partitions.stream().filter(this::mayHoldTooMuch).forEach(left::add);
+                new JobQueue<>(
+                        shard.environment(), MAX_RUNNING, Handover::attempt, this::onAttemptEnded);
+        partitions.stream().filter(this::mayHaveSurplusRecords).forEach(remaining::add);
     }
 
     /** Begins to work. */
     void start() {
-        ringChanged();
-        lookAgain();
+        onRingChanged();
+        scheduleRecheck();
     }
 
     /** The shard goes by another epoch: all begins again. */
-    void ringChanged() {
+    void onRingChanged() {
         jobs.clear();
-        left.clear();
-        partitions.stream().filter(this::mayHoldTooMuch).forEach(left::add);
+        remaining.clear();
+        partitions.stream().filter(this::mayHaveSurplusRecords).forEach(remaining::add);
         boolean isSettled = !shard.rings().topology().isChanging();
         if (isSettled || isHandingOver()) {
-            for (PartitionId partition : List.copyOf(left)) {
-                jobs.add(new Handover(shard, completeness, partition, isSettled));
+            for (PartitionId partition : List.copyOf(remaining)) {
+                jobs.add(new Handover(shard, dataLossTracker, partition, isSettled));
             }
         }
     }
 
     /** Whether something is to be handed over before this node may go. */
     boolean isHandingOver() {
-        return shard.holders().isHandingOver();
+        return shard.placement().isHandingOver();
     }
 
     /** Whether the cluster waits for this node to drop something. */
     boolean isDropping() {
-        return shard.rings().agreed().membership().dropping().containsKey(shard.self());
+        return shard.rings().metadata().membership().pendingDrops().containsKey(shard.self());
     }
 
     /** How many partitions may hold something that is to be handed over, or dropped. */
-    int left() {
-        return left.size();
+    int remainingPartitions() {
+        return remaining.size();
     }
 
-    private boolean mayHoldTooMuch(PartitionId partition) {
-        return Handover.placeOf(shard, partition) > 0;
+    private boolean mayHaveSurplusRecords(PartitionId partition) {
+        return Handover.preferenceListIndex(shard, partition) > 0;
     }
 
-    private void lookAgain() {
+    private void scheduleRecheck() {
         shard.environment()
-                .after(
-                        LOOK_NANOS,
+                .schedule(
+                        RECHECK_INTERVAL_NANOS,
                         () -> {
                             for (PartitionId partition : partitions) {
                                 if (!shard.rings().topology().isChanging()
-                                        && mayHoldTooMuch(partition)
-                                        && left.add(partition)) {
-                                    jobs.add(new Handover(shard, completeness, partition, true));
+                                        && mayHaveSurplusRecords(partition)
+                                        && remaining.add(partition)) {
+                                    jobs.add(new Handover(shard, dataLossTracker, partition, true));
                                 }
                             }
-                            lookAgain();
+                            scheduleRecheck();
                         });
     }
 
-    private void ended(Handover handover, boolean nothingLeft) {
-        if (nothingLeft) {
-            left.remove(handover.partition());
-            progress.run();
+    private void onAttemptEnded(Handover handover, boolean isComplete) {
+        if (isComplete) {
+            remaining.remove(handover.partition());
+            onProgress.run();
         } else {
             jobs.addAfter(handover.nextPauseNanos(), handover);
         }

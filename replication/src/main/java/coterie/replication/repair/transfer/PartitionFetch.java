@@ -33,50 +33,52 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionFetch {
 
-    private static final Backoff RETRIES = new Backoff(250_000_000L, 5_000_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(250_000_000L, 5_000_000_000L);
 
-    private final RepairContext repair;
+    private final RepairContext repairContext;
     private final ShardContext shard;
-    private final IncomingReplica arrival;
+    private final IncomingReplica incoming;
     private final Epoch epoch;
-    private final List<NodeId> before;
-    private final List<NodeId> old;
-    private final Runnable progress;
-    private final Set<NodeId> uncompared;
-    private final List<NodeId> untried = new ArrayList<>();
+    private final List<NodeId> oldPreferenceList;
+    private final List<NodeId> oldReplicas;
+    private final Runnable onProgress;
+    private final Set<NodeId> uncomparedReplicas;
+    private final List<NodeId> untriedSources = new ArrayList<>();
     private @Nullable NodeId source;
-    private @Nullable Key after;
+    private @Nullable Key resumeAfter;
     private boolean isCopied;
-    private long keys;
-    private long bytes;
-    private long keysOfAll;
+    private long copiedKeys;
+    private long copiedBytes;
+    private long estimatedTotalKeys;
     private long verifiedCommit = Long.MAX_VALUE;
     private int failures;
 
     /**
-     * @param givenUp the members that go, and for which nobody waits
-     * @param progress is run when there is more to tell
+     * @param deadMembers the members that go, and for which nobody waits
+     * @param onProgress is run when there is more to tell
      */
     PartitionFetch(
-            RepairContext repair,
-            IncomingReplica arrival,
-            List<NodeId> givenUp,
-            Runnable progress) {
-        this.repair = repair;
-        this.shard = repair.shard();
-        this.arrival = arrival;
+            RepairContext repairContext,
+            IncomingReplica incoming,
+            List<NodeId> deadMembers,
+            Runnable onProgress) {
+        this.repairContext = repairContext;
+        this.shard = repairContext.shard();
+        this.incoming = incoming;
         this.epoch = shard.epoch();
-        this.before = shard.holders().now(arrival.partition());
-        this.old =
-                before.subList(0, Math.min(before.size(), arrival.formerPlace())).stream()
-                        .filter(node -> !givenUp.contains(node))
+        this.oldPreferenceList = shard.placement().readReplicas(incoming.partition());
+        this.oldReplicas =
+                oldPreferenceList
+                        .subList(0, Math.min(oldPreferenceList.size(), incoming.previousPosition()))
+                        .stream()
+                        .filter(node -> !deadMembers.contains(node))
                         .toList();
-        this.uncompared = new TreeSet<>(old);
-        this.progress = progress;
+        this.uncomparedReplicas = new TreeSet<>(oldReplicas);
+        this.onProgress = onProgress;
     }
 
     PartitionId partition() {
-        return arrival.partition();
+        return incoming.partition();
     }
 
     /** From whom records were last copied, or null before. */
@@ -84,22 +86,22 @@ final class PartitionFetch {
         return source;
     }
 
-    long keys() {
-        return keys;
+    long copiedKeys() {
+        return copiedKeys;
     }
 
-    long bytes() {
-        return bytes;
+    long copiedBytes() {
+        return copiedBytes;
     }
 
     /** About how many keys there are, as far as is known. */
-    long keysOfAll() {
-        return keysOfAll;
+    long estimatedTotalKeys() {
+        return estimatedTotalKeys;
     }
 
     /** Counts a failed attempt, and returns the pause before the next. */
     long nextPauseNanos() {
-        return RETRIES.nanos(failures++, shard.environment().random());
+        return RETRY_BACKOFF.jitteredDelayNanos(failures++, shard.environment().random());
     }
 
     /**
@@ -108,68 +110,80 @@ final class PartitionFetch {
      * @param listener hears at its end whether the replica is made
      */
     void attempt(Consumer<Boolean> listener) {
-        if (old.isEmpty()) {
+        if (oldReplicas.isEmpty()) {
             listener.accept(true);
         } else if (isCopied) {
             compare(listener);
         } else {
-            untried.clear();
-            untried.addAll(sources());
+            untriedSources.clear();
+            untriedSources.addAll(sources());
             copy(listener);
         }
     }
 
     /** Whether the shard goes by another epoch than that for which the replica is to be made. */
-    private boolean isOver() {
+    private boolean hasEpochChanged() {
         return !shard.epoch().equals(epoch);
     }
 
     /** Those that hold all of the records first; the others hold some. */
     private List<NodeId> sources() {
-        List<NodeId> order = new ArrayList<>(shard.inOrderOfAsking(old));
-        order.removeIf(node -> !shard.isInReach(node));
-        List<NodeId> whole = before.subList(0, Math.min(before.size(), arrival.place() + 1));
-        order.sort((one, other) -> Boolean.compare(whole.contains(other), whole.contains(one)));
+        List<NodeId> order = new ArrayList<>(shard.rankByLatency(oldReplicas));
+        order.removeIf(node -> !shard.isResponsive(node));
+        List<NodeId> completeSources =
+                oldPreferenceList.subList(
+                        0, Math.min(oldPreferenceList.size(), incoming.position() + 1));
+        order.sort((first, second) ->
+                Boolean.compare(completeSources.contains(second), completeSources.contains(first)));
         return order;
     }
 
     private void copy(Consumer<Boolean> listener) {
-        if (untried.isEmpty() || isOver()) {
+        if (untriedSources.isEmpty() || hasEpochChanged()) {
             listener.accept(false);
             return;
         }
-        NodeId from = untried.getFirst();
+        NodeId from = untriedSources.getFirst();
         source = from;
-        progress.run();
-        CommonRecords records = new CommonRecords(partition(), from, arrival.place() + 1);
-        int maxCopies = Math.min(arrival.formerPlace(), StoredRecord.MAX_COPIES);
-        new PageFetch(shard, records, maxCopies, after, page -> copied(page, listener)).start();
+        onProgress.run();
+        CommonRecords records = new CommonRecords(partition(), from, incoming.position() + 1);
+        int maxReplicaCount = Math.min(incoming.previousPosition(), StoredRecord.MAX_REPLICA_COUNT);
+        new PageFetch(
+                        shard,
+                        records,
+                        maxReplicaCount,
+                        resumeAfter,
+                        page -> onPageCopied(page, listener))
+                .start();
     }
 
-    private void copied(PageFetch page, Consumer<Boolean> listener) {
-        if (isOver()) {
+    private void onPageCopied(PageFetch page, Consumer<Boolean> listener) {
+        if (hasEpochChanged()) {
             listener.accept(false);
             return;
         }
-        if (!page.isWhole()) {
-            shard.happened(Event.FETCH_TRIED_NEXT);
-            untried.removeFirst();
+        if (!page.isComplete()) {
+            shard.recordEvent(Event.FETCH_TRIED_NEXT);
+            untriedSources.removeFirst();
             copy(listener);
             return;
         }
-        after = page.resumeAfter();
-        keys += page.keys();
-        bytes += page.bytes();
+        resumeAfter = page.resumeAfter();
+        copiedKeys += page.keyCount();
+        copiedBytes += page.valueBytes();
         failures = 0;
-        keysOfAll = after == null ? keys : Math.max(keys, (long) (keys / shareBefore(after)));
-        progress.run();
-        isCopied = after == null;
-        page.pay(isCopied ? () -> compare(listener) : () -> copy(listener));
+        estimatedTotalKeys =
+                resumeAfter == null
+                        ? copiedKeys
+                        : Math.max(copiedKeys, (long) (copiedKeys / fractionBefore(resumeAfter)));
+        onProgress.run();
+        isCopied = resumeAfter == null;
+        page.runWhenBudgetAllows(isCopied ? () -> compare(listener) : () -> copy(listener));
     }
 
     /** Hashes are spread evenly, so what share of them is behind tells what share of the keys. */
-    private double shareBefore(Key key) {
-        HashRange range = shard.rings().reads().partitioner().range(partition());
+    private double fractionBefore(Key key) {
+        HashRange range = shard.rings().readRing().partitioner().range(partition());
         double width = unsigned(range.last() - range.first()) + 1;
         return Math.max(Double.MIN_NORMAL, (unsigned(key.hash() - range.first()) + 1) / width);
     }
@@ -179,29 +193,33 @@ final class PartitionFetch {
     }
 
     private void compare(Consumer<Boolean> listener) {
-        if (isOver()) {
+        if (hasEpochChanged()) {
             listener.accept(false);
             return;
         }
-        NodeId peer = uncompared.stream().filter(shard::isInReach).findFirst().orElse(null);
+        NodeId peer =
+                uncomparedReplicas.stream().filter(shard::isResponsive).findFirst().orElse(null);
         if (peer == null) {
-            if (uncompared.isEmpty()) {
-                settle();
+            if (uncomparedReplicas.isEmpty()) {
+                clearDataLossRepairs();
             }
-            listener.accept(uncompared.isEmpty());
+            listener.accept(uncomparedReplicas.isEmpty());
             return;
         }
         CommonRecords common =
-                new CommonRecords(partition(), peer, arrival.commonCopies(before.indexOf(peer)));
+                new CommonRecords(
+                        partition(),
+                        peer,
+                        incoming.minSharedReplicaCount(oldPreferenceList.indexOf(peer)));
         new RepairSession(
-                        repair,
+                        repairContext,
                         common,
-                        RepairSession.Admission.AT_ONCE,
+                        RepairSession.Admission.UNLIMITED,
                         result -> {
-                            boolean isVerified = result.ending() == RepairSession.Ending.VERIFIED;
-                            if (isVerified && !isOver()) {
-                                uncompared.remove(peer);
-                                verifiedCommit = Math.min(verifiedCommit, result.commit());
+                            boolean isVerified = result.outcome() == RepairSession.Outcome.VERIFIED;
+                            if (isVerified && !hasEpochChanged()) {
+                                uncomparedReplicas.remove(peer);
+                                verifiedCommit = Math.min(verifiedCommit, result.verifiedCommit());
                                 compare(listener);
                             } else {
                                 listener.accept(false);
@@ -213,15 +231,17 @@ final class PartitionFetch {
     /**
      * A node that was no replica at all, and lost its disk while it was made one, has it all again.
      */
-    private void settle() {
-        if (arrival.formerPlace() < IncomingReplica.PLACES) {
+    private void clearDataLossRepairs() {
+        if (incoming.previousPosition() < IncomingReplica.MAX_REPLICAS) {
             return;
         }
-        for (PendingRepair owed : shard.engine().owed().keySet()) {
-            if (owed.partition().equals(partition())
-                    && owed.reason() == PendingRepair.Reason.EMPTY_START) {
+        for (PendingRepair pendingRepair : shard.engine().pendingRepairs().keySet()) {
+            if (pendingRepair.partition().equals(partition())
+                    && pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS) {
                 shard.engine()
-                        .change(new PendingRepairChange.Settle(owed, verifiedCommit), () -> {});
+                        .updatePendingRepairs(
+                                new PendingRepairChange.MarkRepaired(pendingRepair, verifiedCommit),
+                                () -> {});
             }
         }
     }

@@ -5,7 +5,7 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.TransferStatus;
-import coterie.replication.transport.message.TransferStatus.Running;
+import coterie.replication.transport.message.TransferStatus.RunningTransfer;
 import coterie.ring.Epoch;
 import coterie.ring.IncomingReplica;
 import coterie.ring.NodeId;
@@ -27,32 +27,36 @@ import org.jspecify.annotations.Nullable;
 public final class Transfers {
 
     /** The most replicas of one shard that are made at a time. */
-    static final int MAX_RUNNING = 4;
+    static final int MAX_CONCURRENT_FETCHES = 4;
 
-    private final RepairContext repair;
+    private final RepairContext repairContext;
     private final ShardContext shard;
     private final List<PartitionId> partitions;
     private final HandoverScheduler handovers;
     private final JobQueue<PartitionFetch, Boolean> jobs;
     private final List<PartitionFetch> fetches = new ArrayList<>();
-    private int fetchesLeft;
-    private @Nullable Epoch allCome;
+    private int remainingFetches;
+    private @Nullable Epoch epochReachedByAllMembers;
     private volatile TransferStatus status;
 
     /**
      * @param partitions those of the shard
      */
-    public Transfers(RepairContext repair, List<PartitionId> partitions) {
-        this.repair = repair;
-        this.shard = repair.shard();
+    public Transfers(RepairContext repairContext, List<PartitionId> partitions) {
+        this.repairContext = repairContext;
+        this.shard = repairContext.shard();
         this.partitions = partitions;
         this.handovers =
-                new HandoverScheduler(shard, repair.completeness(), partitions, this::publish);
+                new HandoverScheduler(
+                        shard, repairContext.dataLossTracker(), partitions, this::publishStatus);
         this.jobs =
                 new JobQueue<>(
-                        shard.environment(), MAX_RUNNING, PartitionFetch::attempt, this::ended);
-        reckon();
-        this.status = statusNow();
+                        shard.environment(),
+                        MAX_CONCURRENT_FETCHES,
+                        PartitionFetch::attempt,
+                        this::onAttemptEnded);
+        planFetches();
+        this.status = computeStatus();
     }
 
     /** Begins to hand over what there is to hand over. */
@@ -61,99 +65,106 @@ public final class Transfers {
     }
 
     /** The shard goes by another epoch. */
-    public void ringChanged() {
-        reckon();
-        handovers.ringChanged();
-        publish();
-        fetchIfAllHaveCome();
+    public void onRingChanged() {
+        planFetches();
+        handovers.onRingChanged();
+        publishStatus();
+        startFetchesIfAllowed();
     }
 
     /** Every member has come to the epoch, with which a change begins. */
-    public void mayFetch(Epoch begun) {
-        if (allCome == null || allCome.compareTo(begun) < 0) {
-            allCome = begun;
-            fetchIfAllHaveCome();
+    public void allowFetching(Epoch epoch) {
+        if (epochReachedByAllMembers == null || epochReachedByAllMembers.compareTo(epoch) < 0) {
+            epochReachedByAllMembers = epoch;
+            startFetchesIfAllowed();
         }
     }
 
     /** How far it is; from any thread. */
     public TransferStatus status() {
-        TransferStatus known = status;
-        boolean mayKeepHints = known.handoversLeft() > 0;
-        return mayKeepHints && shard.engine().hintCounts().isEmpty() ? known.withoutHints() : known;
+        TransferStatus published = status;
+        boolean isHandingOver = published.handoversLeft() > 0;
+        return isHandingOver && shard.engine().hintBacklogs().isEmpty()
+                ? published.withoutHintHandover()
+                : published;
     }
 
     /** Which replicas are to be made; in the second step of a change all of them are. */
-    private void reckon() {
+    private void planFetches() {
         jobs.clear();
-        fetchesLeft = 0;
-        if (shard.holders().isBeginning()) {
+        remainingFetches = 0;
+        if (shard.placement().isBuildingNewReplicas()) {
             fetches.clear();
             for (PartitionId partition : partitions) {
-                IncomingReplica arrival = arrival(partition);
-                if (arrival != null) {
-                    fetches.add(new PartitionFetch(repair, arrival, givenUp(), this::publish));
+                IncomingReplica incoming = incomingReplica(partition);
+                if (incoming != null) {
+                    fetches.add(
+                            new PartitionFetch(
+                                    repairContext, incoming, deadMembers(), this::publishStatus));
                 }
             }
-            fetchesLeft = fetches.size();
+            remainingFetches = fetches.size();
         }
     }
 
-    private @Nullable IncomingReplica arrival(PartitionId partition) {
-        int place = shard.holders().besides(partition).indexOf(shard.self());
-        int former = shard.holders().now(partition).indexOf(shard.self());
-        int formerPlace = former < 0 ? IncomingReplica.PLACES : former;
-        return place < 0 || place >= formerPlace
+    private @Nullable IncomingReplica incomingReplica(PartitionId partition) {
+        int position = shard.placement().extraWriteReplicas(partition).indexOf(shard.self());
+        int previousIndex = shard.placement().readReplicas(partition).indexOf(shard.self());
+        int previousPosition = previousIndex < 0 ? IncomingReplica.MAX_REPLICAS : previousIndex;
+        return position < 0 || position >= previousPosition
                 ? null
-                : new IncomingReplica(partition, shard.self(), place, formerPlace);
+                : new IncomingReplica(partition, shard.self(), position, previousPosition);
     }
 
-    private List<NodeId> givenUp() {
-        PendingRingChange change = shard.rings().agreed().membership().undertaking();
-        return change != null && change.change().givesUpDeparting()
-                ? change.change().departing()
+    private List<NodeId> deadMembers() {
+        PendingRingChange change = shard.rings().metadata().membership().pendingChange();
+        return change != null && change.change().treatsDepartingAsDead()
+                ? change.change().departingMembers()
                 : List.of();
     }
 
-    private void fetchIfAllHaveCome() {
-        if (fetchesLeft > 0 && shard.epoch().equals(allCome)) {
+    private void startFetchesIfAllowed() {
+        if (remainingFetches > 0 && shard.epoch().equals(epochReachedByAllMembers)) {
             fetches.forEach(jobs::add);
         }
     }
 
-    private void ended(PartitionFetch fetch, boolean isMade) {
-        if (isMade) {
-            shard.happened(Event.REPLICA_MADE);
-            fetchesLeft--;
+    private void onAttemptEnded(PartitionFetch fetch, boolean isComplete) {
+        if (isComplete) {
+            shard.recordEvent(Event.REPLICA_TRANSFER_COMPLETED);
+            remainingFetches--;
         } else {
             jobs.addAfter(fetch.nextPauseNanos(), fetch);
         }
-        publish();
+        publishStatus();
     }
 
-    private void publish() {
-        status = statusNow();
+    private void publishStatus() {
+        status = computeStatus();
     }
 
-    private TransferStatus statusNow() {
-        int left = handovers.left();
+    private TransferStatus computeStatus() {
+        int remainingPartitions = handovers.remainingPartitions();
         return new TransferStatus(
                 shard.epoch(),
-                fetchesLeft,
-                handovers.isHandingOver() ? left + 1 : 0,
-                handovers.isDropping() ? left : 0,
-                fetches.stream().mapToLong(PartitionFetch::keys).sum(),
-                fetches.stream().mapToLong(PartitionFetch::bytes).sum(),
-                jobs.running().stream().limit(TransferStatus.MAX_RUNNING).map(this::told).toList());
+                remainingFetches,
+                handovers.isHandingOver() ? remainingPartitions + 1 : 0,
+                handovers.isDropping() ? remainingPartitions : 0,
+                fetches.stream().mapToLong(PartitionFetch::copiedKeys).sum(),
+                fetches.stream().mapToLong(PartitionFetch::copiedBytes).sum(),
+                jobs.running().stream()
+                        .limit(TransferStatus.MAX_LISTED_TRANSFERS)
+                        .map(this::progressOf)
+                        .toList());
     }
 
-    private Running told(PartitionFetch fetch) {
+    private RunningTransfer progressOf(PartitionFetch fetch) {
         NodeId source = fetch.source();
-        return new Running(
+        return new RunningTransfer(
                 fetch.partition(),
                 source == null ? shard.self() : source,
                 shard.self(),
-                fetch.keys(),
-                fetch.keysOfAll());
+                fetch.copiedKeys(),
+                fetch.estimatedTotalKeys());
     }
 }

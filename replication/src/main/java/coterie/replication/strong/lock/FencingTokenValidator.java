@@ -20,7 +20,7 @@ public final class FencingTokenValidator {
     private final StrongKeys keys;
 
     /** The newest token that was seen of each lock; tokens only grow, so it never gets wrong. */
-    private final Cache<String, Long> newest =
+    private final Cache<String, Long> newestTokens =
             Caffeine.newBuilder()
                     .executor(Runnable::run)
                     .maximumSize(LockVersionTimes.MAX_LOCKS)
@@ -34,61 +34,64 @@ public final class FencingTokenValidator {
     /**
      * Checks a fencing token before a request uses it, and calls exactly one of the listeners.
      *
-     * @param given called if the lock has issued the token
-     * @param unknown otherwise receives the lock's newest token, or 0 if it was never acquired
-     * @param failed called if the lock cannot be read
+     * @param onValid called if the lock has issued the token
+     * @param onNotIssued otherwise receives the lock's newest token, or 0 if it was never acquired
+     * @param onFailure called if the lock cannot be read
      */
     public void check(
-            FencingToken fence,
+            FencingToken fencingToken,
             long timeoutNanos,
-            Runnable given,
-            LongConsumer unknown,
-            Consumer<Failure> failed) {
-        newest(
-                fence,
+            Runnable onValid,
+            LongConsumer onNotIssued,
+            Consumer<Failure> onFailure) {
+        findNewestToken(
+                fencingToken,
                 timeoutNanos,
                 token -> {
-                    if (token > 0 && token >= fence.token()) {
-                        given.run();
+                    if (token > 0 && token >= fencingToken.token()) {
+                        onValid.run();
                     } else {
-                        unknown.accept(token);
+                        onNotIssued.accept(token);
                     }
                 },
-                failed);
+                onFailure);
     }
 
     /**
      * Tells the lock's newest token, or an older one that is at least the fence's; 0 where nobody
      * has ever taken the lock.
      */
-    private void newest(
-            FencingToken fence, long timeoutNanos, LongConsumer found, Consumer<Failure> failed) {
-        Long known = newest.getIfPresent(fence.lock());
-        if (known != null && known >= fence.token()) {
-            found.accept(known);
+    private void findNewestToken(
+            FencingToken fencingToken,
+            long timeoutNanos,
+            LongConsumer onToken,
+            Consumer<Failure> onFailure) {
+        Long cachedToken = newestTokens.getIfPresent(fencingToken.lock());
+        if (cachedToken != null && cachedToken >= fencingToken.token()) {
+            onToken.accept(cachedToken);
             return;
         }
         StrongRequest read =
                 new StrongRequest(
-                        new LockName(fence.lock()).key(),
+                        new LockName(fencingToken.lock()).key(),
                         StrongRequest.Read.READ,
                         null,
                         timeoutNanos);
-        keys.strong(
+        keys.execute(
                 read,
                 outcome -> {
                     try {
                         if (outcome instanceof StrongOutcome.Found lock) {
                             long token = LockState.decode(lock.content()).token();
-                            newest.put(fence.lock(), token);
-                            found.accept(token);
+                            newestTokens.put(fencingToken.lock(), token);
+                            onToken.accept(token);
                         } else if (outcome instanceof Failure failure) {
-                            failed.accept(failure);
+                            onFailure.accept(failure);
                         } else {
-                            found.accept(0);
+                            onToken.accept(0);
                         }
                     } catch (MalformedException e) {
-                        failed.accept(LockState.unreadable(e));
+                        onFailure.accept(LockState.decodingFailure(e));
                     }
                 });
     }

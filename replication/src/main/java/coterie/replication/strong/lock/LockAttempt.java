@@ -17,58 +17,59 @@ record LockAttempt(LockRequest request, long id) {
         record Write(LockState next) implements Step {}
 
         /** The request is over, unless it can wait for the lock. */
-        record Answer(LockOutcome outcome) implements Step {}
+        record Respond(LockOutcome outcome) implements Step {}
     }
 
     /**
      * The next step.
      *
      * @param state null where nobody has ever taken the lock
-     * @param hasRunOut whether the holder's time is over by all clocks
+     * @param isExpired whether the holder's time is over by all clocks
      */
-    Step next(@Nullable LockState state, boolean hasRunOut) {
+    Step nextStep(@Nullable LockState state, boolean isExpired) {
         return switch (request) {
-            case LockRequest.Take take -> take(take, state, hasRunOut);
-            case LockRequest.Show _ ->
-                    new Step.Answer(
-                            state != null && state.isHeld() && !hasRunOut
+            case LockRequest.Acquire acquire -> acquire(acquire, state, isExpired);
+            case LockRequest.Inspect _ ->
+                    new Step.Respond(
+                            state != null && state.isHeld() && !isExpired
                                     ? new LockOutcome.Holder(
                                             state.owner(), state.token(), state.ttl())
                                     : LockOutcome.Free.FREE);
-            case LockRequest.Renew renew -> ofHolder(renew.token(), true, state);
-            case LockRequest.Release release -> ofHolder(release.token(), false, state);
+            case LockRequest.Renew renew -> renewOrRelease(renew.token(), true, state);
+            case LockRequest.Release release -> renewOrRelease(release.token(), false, state);
         };
     }
 
-    private Step take(LockRequest.Take take, @Nullable LockState state, boolean hasRunOut) {
-        if (state != null && state.attempt() == id) {
-            return new Step.Answer(new LockOutcome.Held(state.token(), state.ttl()));
+    private Step acquire(
+            LockRequest.Acquire acquire, @Nullable LockState state, boolean isExpired) {
+        if (state != null && state.attemptId() == id) {
+            return new Step.Respond(new LockOutcome.Held(state.token(), state.ttl()));
         }
-        if (state != null && state.isHeld() && !hasRunOut) {
-            return new Step.Answer(new LockOutcome.Locked(state.owner()));
+        if (state != null && state.isHeld() && !isExpired) {
+            return new Step.Respond(new LockOutcome.Locked(state.owner()));
         }
         long token = state == null ? 1 : state.token() + 1;
-        return new Step.Write(new LockState(token, true, take.owner(), take.ttl(), id));
+        return new Step.Write(new LockState(token, true, acquire.owner(), acquire.ttl(), id));
     }
 
     /**
      * Time does not matter here: a lock that has run out is its holder's until another takes it.
      */
-    private Step ofHolder(long token, boolean keeps, @Nullable LockState state) {
+    private Step renewOrRelease(long token, boolean isRenewal, @Nullable LockState state) {
         if (state == null || token > state.token()) {
-            long newest = state == null ? 0 : state.token();
-            return new Step.Answer(new LockOutcome.UnknownToken(token, newest));
+            long newestToken = state == null ? 0 : state.token();
+            return new Step.Respond(new LockOutcome.UnknownToken(token, newestToken));
         }
         boolean isNewest = token == state.token();
         if (!state.isHeld()) {
-            return new Step.Answer(
-                    isNewest && !keeps ? LockOutcome.Released.RELEASED : LockOutcome.Lost.LOST);
+            return new Step.Respond(
+                    isNewest && !isRenewal ? LockOutcome.Released.RELEASED : LockOutcome.Lost.LOST);
         }
         if (!isNewest) {
-            return new Step.Answer(new LockOutcome.Locked(state.owner()));
+            return new Step.Respond(new LockOutcome.Locked(state.owner()));
         }
-        return state.attempt() == id
-                ? new Step.Answer(new LockOutcome.Held(token, state.ttl()))
-                : new Step.Write(state.by(id, keeps));
+        return state.attemptId() == id
+                ? new Step.Respond(new LockOutcome.Held(token, state.ttl()))
+                : new Step.Write(state.updatedBy(id, isRenewal));
     }
 }

@@ -17,7 +17,7 @@ public record LockName(String value) {
                     + Key.MAX_BUCKET_LENGTH
                     + " of the characters A-Z, a-z, 0-9, '.', '_', '-', ':' and '/', not starting with ':' or '/'";
 
-    private static final String BUCKET = Key.OWN_BUCKET + "locks";
+    private static final String BUCKET = Key.INTERNAL_BUCKET_PREFIX + "locks";
     private static final Pattern SEPARATOR = Pattern.compile("[:/]");
 
     /**
@@ -30,7 +30,8 @@ public record LockName(String value) {
     }
 
     public static boolean isValid(String value) {
-        return Key.isName(scopeOf(value)) && Key.isName(SEPARATOR.matcher(value).replaceAll("-"));
+        return Key.isValidName(scopeOf(value))
+                && Key.isValidName(SEPARATOR.matcher(value).replaceAll("-"));
     }
 
     /** The name up to its first separator, which access roles treat as a bucket. */

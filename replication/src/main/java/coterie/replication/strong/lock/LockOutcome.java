@@ -14,10 +14,10 @@ public sealed interface LockOutcome {
      */
     record Held(long token, Duration ttl) implements LockOutcome {}
 
-    /** The answer to {@link LockRequest.Show} while the lock is held. */
+    /** The answer to {@link LockRequest.Inspect} while the lock is held. */
     record Holder(String owner, long token, Duration ttl) implements LockOutcome {}
 
-    /** The answer to {@link LockRequest.Show} if the lock could be acquired. */
+    /** The answer to {@link LockRequest.Inspect} if the lock could be acquired. */
     enum Free implements LockOutcome {
         FREE
     }
@@ -38,9 +38,9 @@ public sealed interface LockOutcome {
     /**
      * The token that was named has never been given.
      *
-     * @param newest the last one that was, or 0 where nobody ever took the lock
+     * @param newestToken the last one that was, or 0 where nobody ever took the lock
      */
-    record UnknownToken(long token, long newest) implements LockOutcome {}
+    record UnknownToken(long token, long newestToken) implements LockOutcome {}
 
     /** The request waited for the lock until its client was gone. */
     enum Abandoned implements LockOutcome {

@@ -17,8 +17,8 @@ public interface LockPort {
     RandomGenerator random();
 
     /** Runs the task once after the delay. */
-    void after(long delayNanos, Runnable task);
+    void schedule(long delayNanos, Runnable task);
 
-    /** Reads or changes a strong key, as {@link coterie.replication.api.StrongKeys#strong}. */
-    void strong(StrongRequest request, Consumer<StrongOutcome> listener);
+    /** Reads or changes a strong key, as {@link coterie.replication.api.StrongKeys#execute}. */
+    void execute(StrongRequest request, Consumer<StrongOutcome> listener);
 }

@@ -15,7 +15,7 @@ public sealed interface LockRequest {
      * @param ttl after which others may take the lock, unless it is renewed
      * @param maxWait how long to wait for a lock that is held
      */
-    record Take(LockName name, String owner, Duration ttl, Duration maxWait)
+    record Acquire(LockName name, String owner, Duration ttl, Duration maxWait)
             implements LockRequest {
 
         /** The most characters of an owner. */
@@ -32,7 +32,7 @@ public sealed interface LockRequest {
     }
 
     /** Asks who holds the lock. */
-    record Show(LockName name) implements LockRequest {}
+    record Inspect(LockName name) implements LockRequest {}
 
     /** Restarts the lock's TTL. */
     record Renew(LockName name, long token) implements LockRequest {}

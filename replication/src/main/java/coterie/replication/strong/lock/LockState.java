@@ -12,17 +12,17 @@ import java.time.Duration;
  *
  * @param token the fencing token of the latest holder
  * @param isHeld false once that holder has released the lock
- * @param attempt the random id of the request that wrote this state, by which a request with an
+ * @param attemptId the random id of the request that wrote this state, by which a request with an
  *     unknown outcome detects its success
  */
-record LockState(long token, boolean isHeld, String owner, Duration ttl, long attempt) {
+record LockState(long token, boolean isHeld, String owner, Duration ttl, long attemptId) {
 
     private static final String CONTENT_TYPE = "application/octet-stream";
     private static final int FORMAT = 1;
 
     /** The same lock as another request leaves it. */
-    LockState by(long next, boolean staysHeld) {
-        return new LockState(token, staysHeld, owner, ttl, next);
+    LockState updatedBy(long newAttemptId, boolean staysHeld) {
+        return new LockState(token, staysHeld, owner, ttl, newAttemptId);
     }
 
     Content encode() {
@@ -31,7 +31,7 @@ record LockState(long token, boolean isHeld, String owner, Duration ttl, long at
         out.u8(isHeld ? 1 : 0);
         out.varint(token);
         out.varint(ttl.toMillis());
-        out.u64(attempt);
+        out.u64(attemptId);
         out.text(owner);
         return new Content(CONTENT_TYPE, out.toBytes());
     }
@@ -45,12 +45,12 @@ record LockState(long token, boolean isHeld, String owner, Duration ttl, long at
         boolean isHeld = in.u8() != 0;
         long token = in.varint();
         Duration ttl = Duration.ofMillis(in.varint());
-        long attempt = in.u64();
-        return new LockState(token, isHeld, in.text(), ttl, attempt);
+        long attemptId = in.u64();
+        return new LockState(token, isHeld, in.text(), ttl, attemptId);
     }
 
     /** What a client is told of a lock that cannot be decoded. */
-    static Failure unreadable(MalformedException e) {
+    static Failure decodingFailure(MalformedException e) {
         return new Failure.NotReady("a lock that this node cannot read: " + e.getMessage());
     }
 }

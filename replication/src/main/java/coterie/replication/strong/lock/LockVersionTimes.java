@@ -14,21 +14,21 @@ public final class LockVersionTimes {
     /** Beyond this many locks, the least recently used one is forgotten. */
     static final int MAX_LOCKS = 10_000;
 
-    private record Sighting(Version version, long sinceNanos) {}
+    private record Observation(Version version, long sinceNanos) {}
 
-    private final SequencedMap<Key, Sighting> sightings = new LinkedHashMap<>(16, .75f, true);
+    private final SequencedMap<Key, Observation> observations = new LinkedHashMap<>(16, .75f, true);
 
     /** Notes that the version existed at this time, and returns the earliest such time. */
-    public long seen(Key lock, Version version, long nanos) {
-        Sighting earlier = sightings.get(lock);
+    public long observe(Key lock, Version version, long nanos) {
+        Observation earlier = observations.get(lock);
         if (earlier != null
                 && earlier.version().equals(version)
                 && nanos - earlier.sinceNanos() >= 0) {
             return earlier.sinceNanos();
         }
-        sightings.put(lock, new Sighting(version, nanos));
-        if (sightings.size() > MAX_LOCKS) {
-            sightings.pollFirstEntry();
+        observations.put(lock, new Observation(version, nanos));
+        if (observations.size() > MAX_LOCKS) {
+            observations.pollFirstEntry();
         }
         return nanos;
     }

@@ -26,12 +26,12 @@ public final class Locks {
     /** So many requests may wait for locks at once. */
     public static final int MAX_WAITING = 1_000;
 
-    private static final Backoff PAUSES = new Backoff(50_000_000L, 1_000_000_000L);
+    private static final Backoff RETRY_BACKOFF = new Backoff(50_000_000L, 1_000_000_000L);
     private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final LockPort port;
-    private final LockVersionTimes sightings = new LockVersionTimes();
-    private int waiting;
+    private final LockVersionTimes versionTimes = new LockVersionTimes();
+    private int waitingRequests;
 
     /** Locks that are kept in the strong keys behind the port. */
     public Locks(LockPort port) {
@@ -42,88 +42,94 @@ public final class Locks {
      * Carries out a request.
      *
      * @param timeoutNanos after which it fails, not counting how long it waits for the lock
-     * @param isWanted asked while it waits: whether there still is somebody to take the lock
+     * @param isClientConnected asked while it waits: whether there still is somebody to take the
+     *     lock
      */
     public void request(
             LockRequest request,
             long timeoutNanos,
-            BooleanSupplier isWanted,
+            BooleanSupplier isClientConnected,
             Consumer<LockOutcome> listener) {
-        new Operation(request, timeoutNanos, isWanted, listener).look();
+        new Operation(request, timeoutNanos, isClientConnected, listener).readLock();
     }
 
     /** For how long a lock must have been seen unchanged before others may take it. */
-    static long runsOutAfterNanos(Duration ttl) {
+    static long expiresAfterNanos(Duration ttl) {
         return ttl.toNanos() / 100 * 103;
     }
 
     /**
      * A write that may still take effect while the lock has the version that the write expects.
      *
-     * @param base the version that it was to replace, or null for none
+     * @param expectedVersion the version that it was to replace, or null for none
      */
-    private record Unsettled(@Nullable Version base, Failure failure) {}
+    private record UncertainWrite(@Nullable Version expectedVersion, Failure failure) {}
 
     private final class Operation {
 
         private final LockAttempt attempt;
         private final long timeoutNanos;
-        private final BooleanSupplier isWanted;
+        private final BooleanSupplier isClientConnected;
         private final Consumer<LockOutcome> listener;
         private final long startedNanos = port.nanos();
         private final long waitNanos;
-        private int pauses;
+        private int retries;
         private boolean isWaiting;
-        private @Nullable Unsettled unsettled;
+        private @Nullable UncertainWrite uncertainWrite;
 
         Operation(
                 LockRequest request,
                 long timeoutNanos,
-                BooleanSupplier isWanted,
+                BooleanSupplier isClientConnected,
                 Consumer<LockOutcome> listener) {
             this.attempt = new LockAttempt(request, port.random().nextLong());
             this.timeoutNanos = timeoutNanos;
-            this.isWanted = isWanted;
+            this.isClientConnected = isClientConnected;
             this.listener = listener;
             this.waitNanos =
-                    request instanceof LockRequest.Take take ? take.maxWait().toNanos() : 0;
+                    request instanceof LockRequest.Acquire acquire
+                            ? acquire.maxWait().toNanos()
+                            : 0;
         }
 
-        void look() {
-            ask(StrongRequest.Read.READ, this::found);
+        void readLock() {
+            send(StrongRequest.Read.READ, this::onRead);
         }
 
-        private void ask(StrongRequest.Action action, Consumer<StrongOutcome> answered) {
+        private void send(StrongRequest.Action action, Consumer<StrongOutcome> onOutcome) {
             // Half of the time is left for finding out what has become of a write.
-            long half = Math.min(timeoutNanos, leftNanos() / 2);
-            port.strong(
+            long stepTimeoutNanos = Math.min(timeoutNanos, remainingNanos() / 2);
+            port.execute(
                     new StrongRequest(
                             attempt.request().name().key(),
                             action,
                             null,
-                            Math.max(half, MIN_TIMEOUT_NANOS)),
-                    answered);
+                            Math.max(stepTimeoutNanos, MIN_TIMEOUT_NANOS)),
+                    onOutcome);
         }
 
-        private long leftNanos() {
-            return leftToWaitNanos() + timeoutNanos;
+        private long remainingNanos() {
+            return remainingWaitNanos() + timeoutNanos;
         }
 
-        private long leftToWaitNanos() {
+        private long remainingWaitNanos() {
             return startedNanos + waitNanos - port.nanos();
         }
 
-        private void found(StrongOutcome outcome) {
+        private void onRead(StrongOutcome outcome) {
             switch (outcome) {
                 case StrongOutcome.Found found -> {
                     try {
-                        go(found.version(), LockState.decode(found.content()), found.ageNanos());
+                        advance(
+                                found.version(),
+                                LockState.decode(found.content()),
+                                found.ageNanos());
                     } catch (MalformedException e) {
-                        end(new LockOutcome.Failed(LockState.unreadable(e)));
+                        finish(new LockOutcome.Failed(LockState.decodingFailure(e)));
                     }
                 }
-                case StrongOutcome.Absent _ -> go(null, null, 0);
-                case Failure failure -> failed(failure);
+                case StrongOutcome.Absent _ -> advance(null, null, 0);
+                case Failure failure -> onFailure(failure);
                 case StrongOutcome.Changed _,
                         StrongOutcome.ConditionFailed _,
                         StrongOutcome.Fenced _,
@@ -134,45 +140,49 @@ public final class Locks {
         }
 
         /** Takes the next step from what the lock is now. */
-        private void go(@Nullable Version version, @Nullable LockState state, long ageNanos) {
-            if (unsettled != null && !Objects.equals(unsettled.base(), version)) {
-                unsettled = null;
+        private void advance(@Nullable Version version, @Nullable LockState state, long ageNanos) {
+            if (uncertainWrite != null
+                    && !Objects.equals(uncertainWrite.expectedVersion(), version)) {
+                uncertainWrite = null;
             }
-            long toRunOutNanos = 0;
+            long nanosUntilExpiry = 0;
             if (version != null && state != null && state.isHeld()) {
                 long now = port.nanos();
-                long seenNanos =
+                long unchangedNanos =
                         now
-                                - sightings.seen(
+                                - versionTimes.observe(
                                         attempt.request().name().key(), version, now - ageNanos);
-                toRunOutNanos = runsOutAfterNanos(state.ttl()) - seenNanos;
+                nanosUntilExpiry = expiresAfterNanos(state.ttl()) - unchangedNanos;
             }
-            switch (attempt.next(state, toRunOutNanos <= 0)) {
+            switch (attempt.nextStep(state, nanosUntilExpiry <= 0)) {
                 case LockAttempt.Step.Write write -> write(version, write.next());
-                case LockAttempt.Step.Answer(LockOutcome.Locked _) when leftToWaitNanos() > 0 ->
-                        await(toRunOutNanos);
-                case LockAttempt.Step.Answer answer -> end(answer.outcome());
+                case LockAttempt.Step.Respond(LockOutcome.Locked _) when remainingWaitNanos() > 0 ->
+                        waitForLock(nanosUntilExpiry);
+                case LockAttempt.Step.Respond response -> finish(response.outcome());
             }
         }
 
-        private void write(@Nullable Version base, LockState next) {
+        private void write(@Nullable Version expectedVersion, LockState next) {
             Condition condition =
-                    base == null ? Condition.Absent.ABSENT : new Condition.Unchanged(base);
-            ask(
+                    expectedVersion == null
+                            ? Condition.Absent.ABSENT
+                            : new Condition.Unchanged(expectedVersion);
+            send(
                     new StrongRequest.Change(condition, next.encode()),
-                    outcome -> written(outcome, base, next));
+                    outcome -> onWritten(outcome, expectedVersion, next));
         }
 
-        private void written(StrongOutcome outcome, @Nullable Version base, LockState next) {
+        private void onWritten(
+                StrongOutcome outcome, @Nullable Version expectedVersion, LockState next) {
             switch (outcome) {
-                case StrongOutcome.Changed changed -> go(changed.version(), next, 0);
-                case StrongOutcome.ConditionFailed _ -> look();
+                case StrongOutcome.Changed changed -> advance(changed.version(), next, 0);
+                case StrongOutcome.ConditionFailed _ -> readLock();
                 case Failure failure -> {
-                    if (failure instanceof Failure.QuorumNotMet missed
-                            && missed.outcome() == Failure.Outcome.UNKNOWN) {
-                        unsettled = new Unsettled(base, failure);
+                    if (failure instanceof Failure.QuorumNotMet quorumNotMet
+                            && quorumNotMet.outcome() == Failure.Outcome.UNKNOWN) {
+                        uncertainWrite = new UncertainWrite(expectedVersion, failure);
                     }
-                    failed(failure);
+                    onFailure(failure);
                 }
                 case StrongOutcome.Found _,
                         StrongOutcome.Absent _,
@@ -184,41 +194,47 @@ public final class Locks {
         }
 
         /** Tries again where something hangs on it: a write's outcome, or a wait. */
-        private void failed(Failure failure) {
-            long pause = PAUSES.nanos(pauses++, port.random());
-            if ((unsettled == null && !isWaiting) || leftNanos() <= pause) {
-                end(new LockOutcome.Failed(unsettled == null ? failure : unsettled.failure()));
+        private void onFailure(Failure failure) {
+            long pauseNanos = RETRY_BACKOFF.jitteredDelayNanos(retries++, port.random());
+            if ((uncertainWrite == null && !isWaiting) || remainingNanos() <= pauseNanos) {
+                finish(
+                        new LockOutcome.Failed(
+                                uncertainWrite == null ? failure : uncertainWrite.failure()));
             } else {
-                port.after(pause, this::proceed);
+                port.schedule(pauseNanos, this::retry);
             }
         }
 
-        private void await(long toRunOutNanos) {
+        private void waitForLock(long nanosUntilExpiry) {
             if (!isWaiting) {
-                if (waiting == MAX_WAITING) {
-                    end(new LockOutcome.Failed(Failure.Overloaded.OVERLOADED));
+                if (waitingRequests == MAX_WAITING) {
+                    finish(new LockOutcome.Failed(Failure.Overloaded.OVERLOADED));
                     return;
                 }
-                waiting++;
+                waitingRequests++;
                 isWaiting = true;
             }
             // Those that wait for the same lock see it run out at the same moment.
-            long untilFree = toRunOutNanos + port.random().nextLong(PAUSES.firstNanos());
-            long pause = Math.min(PAUSES.nanos(pauses++, port.random()), untilFree);
-            port.after(Math.min(pause, leftToWaitNanos()), this::proceed);
+            long nanosUntilFree =
+                    nanosUntilExpiry + port.random().nextLong(RETRY_BACKOFF.initialDelayNanos());
+            long pauseNanos =
+                    Math.min(
+                            RETRY_BACKOFF.jitteredDelayNanos(retries++, port.random()),
+                            nanosUntilFree);
+            port.schedule(Math.min(pauseNanos, remainingWaitNanos()), this::retry);
         }
 
-        private void proceed() {
-            if (isWaiting && !isWanted.getAsBoolean()) {
-                end(LockOutcome.Abandoned.ABANDONED);
+        private void retry() {
+            if (isWaiting && !isClientConnected.getAsBoolean()) {
+                finish(LockOutcome.Abandoned.ABANDONED);
             } else {
-                look();
+                readLock();
             }
         }
 
-        private void end(LockOutcome outcome) {
+        private void finish(LockOutcome outcome) {
             if (isWaiting) {
-                waiting--;
+                waitingRequests--;
             }
             listener.accept(outcome);
         }

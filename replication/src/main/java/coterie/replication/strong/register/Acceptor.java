@@ -1,6 +1,6 @@
 package coterie.replication.strong.register;
 
-import coterie.replication.strong.register.Register.Knowledge;
+import coterie.replication.strong.register.Register.VoteIntegrity;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,31 +13,34 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Acceptor {
 
-    private final boolean isSettled;
+    private final boolean isRingSettled;
     private PartitionState partition;
     private @Nullable Register register;
 
     /**
      * @param register what is stored under the key, or null
-     * @param isSettled whether the ring is not changing
+     * @param isRingSettled whether the ring is not changing
      */
-    public Acceptor(PartitionState partition, @Nullable Register register, boolean isSettled) {
+    public Acceptor(PartitionState partition, @Nullable Register register, boolean isRingSettled) {
         this.partition = partition;
-        this.register = register != null && register.since() == partition.since() ? register : null;
-        this.isSettled = isSettled;
+        this.register =
+                register != null && register.sinceEpoch() == partition.sinceEpoch()
+                        ? register
+                        : null;
+        this.isRingSettled = isRingSettled;
     }
 
     /** One whose register cannot be read. It may have promised whatever anybody was promised. */
-    public static Acceptor damaged(PartitionState partition, boolean isSettled) {
-        Register lost =
+    public static Acceptor forCorruptRegister(PartitionState partition, boolean isRingSettled) {
+        Register placeholder =
                 new Register(
-                        partition.since(),
-                        partition.high(),
+                        partition.sinceEpoch(),
+                        partition.promiseCeiling(),
                         Ballot.NONE,
                         false,
-                        Knowledge.DAMAGED,
-                        RegisterState.absent(partition.floor()));
-        return new Acceptor(partition, lost, isSettled);
+                        VoteIntegrity.CORRUPT,
+                        RegisterState.absent(partition.promiseFloor()));
+        return new Acceptor(partition, placeholder, isRingSettled);
     }
 
     /** What is to be stored of the partition. */
@@ -51,129 +54,146 @@ public final class Acceptor {
     }
 
     /** Answers, and becomes what is to be stored. */
-    public AcceptorReply answer(AcceptorRequest request) {
+    public AcceptorReply handle(AcceptorRequest request) {
         return switch (request) {
-            case AcceptorRequest.Read.READ -> known(held());
-            case AcceptorRequest.Read.OUTLINE -> known(held()).outline();
-            case AcceptorRequest.Prepare(Ballot ballot) -> promise(held(), ballot);
-            case AcceptorRequest.Accept accept -> vote(held(), accept);
+            case AcceptorRequest.Read.READ -> stateReply(registerOrEmpty());
+            case AcceptorRequest.Read.WITHOUT_VALUE ->
+                    stateReply(registerOrEmpty()).withoutValues();
+            case AcceptorRequest.Prepare(Ballot ballot) -> promise(registerOrEmpty(), ballot);
+            case AcceptorRequest.Accept accept -> vote(registerOrEmpty(), accept);
             case AcceptorRequest.Copy(Ballot ballot, RegisterState state) ->
-                    hear(held(), ballot, state);
-            case AcceptorRequest.Hold(Ballot ballot) -> new AcceptorReply.Holds(holds(ballot));
-            case AcceptorRequest.Drop(Ballot ballot) -> drop(ballot);
+                    storeCopy(registerOrEmpty(), ballot, state);
+            case AcceptorRequest.CheckTombstone(Ballot ballot) ->
+                    new AcceptorReply.Confirmation(holdsTombstone(ballot));
+            case AcceptorRequest.PurgeTombstone(Ballot ballot) -> purge(ballot);
         };
     }
 
     /** An operator has accepted that its last vote is lost: it goes on from the newest copy. */
     public void salvage(AcceptorRequest.Copy newest) {
-        Register held = held();
-        if (held.knowledge() == Knowledge.DAMAGED) {
-            Ballot promised = Ballot.max(held.promised(), newest.ballot());
-            store(held, promised, newest.ballot(), false, Knowledge.WHOLE, newest.state());
+        Register current = registerOrEmpty();
+        if (current.voteIntegrity() == VoteIntegrity.CORRUPT) {
+            Ballot promised = Ballot.max(current.promised(), newest.ballot());
+            store(
+                    current,
+                    promised,
+                    newest.ballot(),
+                    false,
+                    VoteIntegrity.COMPLETE,
+                    newest.state());
         }
     }
 
     /** Where nothing is stored, the partition's floor is promised. */
-    private Register held() {
+    private Register registerOrEmpty() {
         Register stored = register;
         return stored != null
                 ? stored
                 : new Register(
-                        partition.since(),
-                        partition.floor(),
+                        partition.sinceEpoch(),
+                        partition.promiseFloor(),
                         Ballot.NONE,
                         false,
-                        partition.whole() ? Knowledge.WHOLE : Knowledge.PARTIAL,
-                        RegisterState.absent(partition.floor()));
+                        partition.isComplete() ? VoteIntegrity.COMPLETE : VoteIntegrity.PARTIAL,
+                        RegisterState.absent(partition.promiseFloor()));
     }
 
-    private boolean isWhole(Register held) {
-        return switch (held.knowledge()) {
-            case WHOLE -> true;
-            case PARTIAL -> partition.whole();
-            case DAMAGED -> false;
+    private boolean isComplete(Register current) {
+        return switch (current.voteIntegrity()) {
+            case COMPLETE -> true;
+            case PARTIAL -> partition.isComplete();
+            case CORRUPT -> false;
         };
     }
 
     /** One that knows of no vote at all agrees with all who know of none. */
-    private AcceptorReply.Known known(Register held) {
-        boolean isWhole = isWhole(held);
-        boolean voted = isWhole && (held.voted() || held.ballot().equals(Ballot.NONE));
-        return new AcceptorReply.Known(held.ballot(), voted, isWhole, held.state());
+    private AcceptorReply.CurrentState stateReply(Register current) {
+        boolean isComplete = isComplete(current);
+        boolean voted = isComplete && (current.voted() || current.ballot().equals(Ballot.NONE));
+        return new AcceptorReply.CurrentState(current.ballot(), voted, isComplete, current.state());
     }
 
-    private AcceptorReply promise(Register held, Ballot ballot) {
-        if (!ballot.isAbove(held.promised())) {
-            return new AcceptorReply.Refused(held.promised());
+    private AcceptorReply promise(Register current, Ballot ballot) {
+        if (!ballot.isAbove(current.promised())) {
+            return new AcceptorReply.Refused(current.promised());
         }
-        store(held, ballot, held.ballot(), held.voted(), held.knowledge(), held.state());
-        return known(held);
+        store(
+                current,
+                ballot,
+                current.ballot(),
+                current.voted(),
+                current.voteIntegrity(),
+                current.state());
+        return stateReply(current);
     }
 
-    private AcceptorReply vote(Register held, AcceptorRequest.Accept accept) {
+    private AcceptorReply vote(Register current, AcceptorRequest.Accept accept) {
         Ballot ballot = accept.ballot();
-        boolean isRepeated = held.voted() && held.ballot().equals(ballot);
-        boolean isPromisedMore =
+        boolean isRepeated = current.voted() && current.ballot().equals(ballot);
+        boolean breaksPromise =
                 register == null
-                        ? !ballot.isAbove(held.promised())
-                        : held.promised().isAbove(ballot);
-        if (isPromisedMore && !isRepeated) {
-            return new AcceptorReply.Refused(held.promised());
+                        ? !ballot.isAbove(current.promised())
+                        : current.promised().isAbove(ballot);
+        if (breaksPromise && !isRepeated) {
+            return new AcceptorReply.Refused(current.promised());
         }
-        boolean nextPromised = !held.promised().isAbove(accept.next());
-        Ballot promised = nextPromised ? accept.next() : held.promised();
-        store(held, promised, ballot, true, Knowledge.WHOLE, accept.state());
+        boolean nextPromised = !current.promised().isAbove(accept.nextBallot());
+        Ballot promised = nextPromised ? accept.nextBallot() : current.promised();
+        store(current, promised, ballot, true, VoteIntegrity.COMPLETE, accept.state());
         return new AcceptorReply.Voted(nextPromised);
     }
 
-    private AcceptorReply hear(Register held, Ballot ballot, RegisterState state) {
-        boolean isNothingHeld = held.ballot().equals(Ballot.NONE);
-        boolean mayBeForgotten = !isWhole(held) || !ballot.isAbove(partition.floor());
-        boolean isRejected = isSettled && partition.whole() && isNothingHeld && mayBeForgotten;
-        boolean isNewer = !isRejected && ballot.isAbove(held.ballot());
+    private AcceptorReply storeCopy(Register current, Ballot ballot, RegisterState state) {
+        boolean isEmpty = current.ballot().equals(Ballot.NONE);
+        boolean mayHaveBeenPurged =
+                !isComplete(current) || !ballot.isAbove(partition.promiseFloor());
+        boolean isRejected =
+                isRingSettled && partition.isComplete() && isEmpty && mayHaveBeenPurged;
+        boolean isNewer = !isRejected && ballot.isAbove(current.ballot());
         if (isNewer) {
-            Ballot promised = Ballot.max(held.promised(), ballot);
-            store(held, promised, ballot, false, held.knowledge(), state);
+            Ballot promised = Ballot.max(current.promised(), ballot);
+            store(current, promised, ballot, false, current.voteIntegrity(), state);
         }
-        return new AcceptorReply.Holds(isNewer);
+        return new AcceptorReply.Confirmation(isNewer);
     }
 
     private void store(
-            Register held,
+            Register current,
             Ballot promised,
             Ballot ballot,
             boolean voted,
-            Knowledge knowledge,
+            VoteIntegrity voteIntegrity,
             RegisterState state) {
-        partition = partition.promising(promised);
-        register = new Register(held.since(), promised, ballot, voted, knowledge, state);
+        partition = partition.withPromise(promised);
+        register =
+                new Register(current.sinceEpoch(), promised, ballot, voted, voteIntegrity, state);
     }
 
-    private boolean holds(Ballot ballot) {
-        Register held = register;
-        return held != null
-                && partition.whole()
-                && isWhole(held)
-                && held.voted()
-                && held.ballot().equals(ballot)
-                && held.state().mayBeForgotten();
+    private boolean holdsTombstone(Ballot ballot) {
+        Register current = register;
+        return current != null
+                && partition.isComplete()
+                && isComplete(current)
+                && current.voted()
+                && current.ballot().equals(ballot)
+                && current.state().isPurgeable();
     }
 
     /**
      * A tombstone goes, and so does a register that holds nothing but a promise. What it has
      * promised goes over to the floor, past the whole round, so that the tokens of locks grow on.
      */
-    private AcceptorReply drop(Ballot ballot) {
-        Register held = register;
-        boolean isIt =
-                held != null
-                        && held.ballot().equals(ballot)
-                        && held.state().mayBeForgotten()
-                        && isWhole(held);
-        if (held != null && isIt) {
-            partition = partition.forgetting(held.promised());
+    private AcceptorReply purge(Ballot ballot) {
+        Register current = register;
+        boolean canPurge =
+                current != null
+                        && current.ballot().equals(ballot)
+                        && current.state().isPurgeable()
+                        && isComplete(current);
+        if (current != null && canPurge) {
+            partition = partition.withFloorAbove(current.promised());
             register = null;
         }
-        return new AcceptorReply.Holds(isIt);
+        return new AcceptorReply.Confirmation(canPurge);
     }
 }

@@ -21,18 +21,18 @@ public final class AcceptorMessageCodec {
     private static final int PREPARE = 1;
     private static final int ACCEPT = 2;
     private static final int COPY = 3;
-    private static final int HOLD = 4;
-    private static final int DROP = 5;
-    private static final int OUTLINE = 6;
+    private static final int CHECK_TOMBSTONE = 4;
+    private static final int PURGE_TOMBSTONE = 5;
+    private static final int READ_WITHOUT_VALUE = 6;
 
-    private static final int KNOWN = 0;
+    private static final int CURRENT_STATE = 0;
     private static final int VOTED = 1;
     private static final int REFUSED = 2;
-    private static final int HOLDS = 3;
+    private static final int CONFIRMATION = 3;
 
     private static final int HAS_VOTED = 1;
-    private static final int IS_WHOLE = 2;
-    private static final int YES = 1;
+    private static final int IS_COMPLETE = 2;
+    private static final int TRUE = 1;
 
     private AcceptorMessageCodec() {}
 
@@ -40,7 +40,7 @@ public final class AcceptorMessageCodec {
     public static void encode(Output out, AcceptorRequest request) {
         switch (request) {
             case AcceptorRequest.Read.READ -> out.u8(READ);
-            case AcceptorRequest.Read.OUTLINE -> out.u8(OUTLINE);
+            case AcceptorRequest.Read.WITHOUT_VALUE -> out.u8(READ_WITHOUT_VALUE);
             case AcceptorRequest.Prepare(Ballot ballot) -> encode(out, PREPARE, ballot);
             case AcceptorRequest.Accept(Ballot ballot, RegisterState state, Ballot next) -> {
                 encode(out, ACCEPT, ballot);
@@ -51,8 +51,10 @@ public final class AcceptorMessageCodec {
                 encode(out, COPY, ballot);
                 RegisterCodec.encode(out, state);
             }
-            case AcceptorRequest.Hold(Ballot ballot) -> encode(out, HOLD, ballot);
-            case AcceptorRequest.Drop(Ballot ballot) -> encode(out, DROP, ballot);
+            case AcceptorRequest.CheckTombstone(Ballot ballot) ->
+                    encode(out, CHECK_TOMBSTONE, ballot);
+            case AcceptorRequest.PurgeTombstone(Ballot ballot) ->
+                    encode(out, PURGE_TOMBSTONE, ballot);
         }
     }
 
@@ -66,7 +68,7 @@ public final class AcceptorMessageCodec {
         int kind = in.u8();
         return switch (kind) {
             case READ -> AcceptorRequest.Read.READ;
-            case OUTLINE -> AcceptorRequest.Read.OUTLINE;
+            case READ_WITHOUT_VALUE -> AcceptorRequest.Read.WITHOUT_VALUE;
             case PREPARE -> new AcceptorRequest.Prepare(RegisterCodec.decodeBallot(in));
             case ACCEPT ->
                     new AcceptorRequest.Accept(
@@ -76,51 +78,53 @@ public final class AcceptorMessageCodec {
             case COPY ->
                     new AcceptorRequest.Copy(
                             RegisterCodec.decodeBallot(in), RegisterCodec.decodeState(in));
-            case HOLD -> new AcceptorRequest.Hold(RegisterCodec.decodeBallot(in));
-            case DROP -> new AcceptorRequest.Drop(RegisterCodec.decodeBallot(in));
+            case CHECK_TOMBSTONE ->
+                    new AcceptorRequest.CheckTombstone(RegisterCodec.decodeBallot(in));
+            case PURGE_TOMBSTONE ->
+                    new AcceptorRequest.PurgeTombstone(RegisterCodec.decodeBallot(in));
             default -> throw new MalformedException("a question of the unknown kind " + kind);
         };
     }
 
     /** Writes an answer. */
-    public static void encode(Output out, AcceptorReply answer) {
-        switch (answer) {
-            case AcceptorReply.Known(
+    public static void encode(Output out, AcceptorReply reply) {
+        switch (reply) {
+            case AcceptorReply.CurrentState(
                             Ballot ballot,
                             boolean voted,
-                            boolean whole,
+                            boolean isComplete,
                             RegisterState state) -> {
-                out.u8(KNOWN);
-                out.u8((voted ? HAS_VOTED : 0) | (whole ? IS_WHOLE : 0));
+                out.u8(CURRENT_STATE);
+                out.u8((voted ? HAS_VOTED : 0) | (isComplete ? IS_COMPLETE : 0));
                 RegisterCodec.encode(out, ballot);
                 RegisterCodec.encode(out, state);
             }
             case AcceptorReply.Voted(boolean nextPromised) -> {
                 out.u8(VOTED);
-                out.u8(nextPromised ? YES : 0);
+                out.u8(nextPromised ? TRUE : 0);
             }
             case AcceptorReply.Refused(Ballot promised) -> encode(out, REFUSED, promised);
-            case AcceptorReply.Holds(boolean isSo) -> {
-                out.u8(HOLDS);
-                out.u8(isSo ? YES : 0);
+            case AcceptorReply.Confirmation(boolean isConfirmed) -> {
+                out.u8(CONFIRMATION);
+                out.u8(isConfirmed ? TRUE : 0);
             }
         }
     }
 
     /** Reads one, or null where only a newer version knows its kind. */
-    public static @Nullable AcceptorReply decodeAnswer(Input in) throws MalformedException {
+    public static @Nullable AcceptorReply decodeReply(Input in) throws MalformedException {
         return switch (in.u8()) {
-            case KNOWN -> {
+            case CURRENT_STATE -> {
                 int flags = in.u8();
-                yield new AcceptorReply.Known(
+                yield new AcceptorReply.CurrentState(
                         RegisterCodec.decodeBallot(in),
                         (flags & HAS_VOTED) != 0,
-                        (flags & IS_WHOLE) != 0,
+                        (flags & IS_COMPLETE) != 0,
                         RegisterCodec.decodeState(in));
             }
-            case VOTED -> new AcceptorReply.Voted((in.u8() & YES) != 0);
+            case VOTED -> new AcceptorReply.Voted((in.u8() & TRUE) != 0);
             case REFUSED -> new AcceptorReply.Refused(RegisterCodec.decodeBallot(in));
-            case HOLDS -> new AcceptorReply.Holds((in.u8() & YES) != 0);
+            case CONFIRMATION -> new AcceptorReply.Confirmation((in.u8() & TRUE) != 0);
             default -> null;
         };
     }

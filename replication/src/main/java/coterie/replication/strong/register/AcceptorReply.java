@@ -9,14 +9,14 @@ public sealed interface AcceptorReply {
      * @param ballot of the state
      * @param voted whether the acceptor voted for the state in that ballot, rather than only copied
      *     it
-     * @param whole whether the acceptor still knows all its votes; if not, it counts in no quorum
-     *     that determines the chosen state
+     * @param isComplete whether the acceptor still knows all its votes; if not, it counts in no
+     *     quorum that determines the chosen state
      */
-    record Known(Ballot ballot, boolean voted, boolean whole, RegisterState state)
+    record CurrentState(Ballot ballot, boolean voted, boolean isComplete, RegisterState state)
             implements AcceptorReply {
 
-        Known outline() {
-            return new Known(ballot, voted, whole, state.outline());
+        CurrentState withoutValues() {
+            return new CurrentState(ballot, voted, isComplete, state.withoutValues());
         }
     }
 
@@ -31,5 +31,5 @@ public sealed interface AcceptorReply {
     record Refused(Ballot promised) implements AcceptorReply {}
 
     /** Whether the acceptor holds the requested state, or has performed the requested action. */
-    record Holds(boolean isSo) implements AcceptorReply {}
+    record Confirmation(boolean isConfirmed) implements AcceptorReply {}
 }

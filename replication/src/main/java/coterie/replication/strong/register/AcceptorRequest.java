@@ -7,7 +7,7 @@ public sealed interface AcceptorRequest {
     enum Read implements AcceptorRequest {
         READ,
         /** Without the value, which another replica sends. */
-        OUTLINE
+        WITHOUT_VALUE
     }
 
     /** Phase 1: requests a promise to ignore lower ballots, and the acceptor's state. */
@@ -16,10 +16,11 @@ public sealed interface AcceptorRequest {
     /**
      * Phase 2: to vote for a state.
      *
-     * @param next a higher ballot, to be promised along with the vote, so that the proposer's next
-     *     round needs no phase 1
+     * @param nextBallot a higher ballot, to be promised along with the vote, so that the proposer's
+     *     next round needs no phase 1
      */
-    record Accept(Ballot ballot, RegisterState state, Ballot next) implements AcceptorRequest {}
+    record Accept(Ballot ballot, RegisterState state, Ballot nextBallot)
+            implements AcceptorRequest {}
 
     /** Offers another replica's state. */
     record Copy(Ballot ballot, RegisterState state) implements AcceptorRequest {}
@@ -28,8 +29,8 @@ public sealed interface AcceptorRequest {
      * Asks whether the acceptor voted for an unfenced tombstone in this ballot, and holds nothing
      * newer.
      */
-    record Hold(Ballot ballot) implements AcceptorRequest {}
+    record CheckTombstone(Ballot ballot) implements AcceptorRequest {}
 
     /** Purges a tombstone for which all acceptors voted in this ballot. */
-    record Drop(Ballot ballot) implements AcceptorRequest {}
+    record PurgeTombstone(Ballot ballot) implements AcceptorRequest {}
 }

@@ -11,47 +11,47 @@ import java.util.function.Predicate;
  * The acceptors of a strong key: its primaries in the current ring, and during a ring change also
  * in the next ring. A quorum is a majority of each list.
  *
- * @param lists the primaries in the current ring, and in the next one if there is one
+ * @param primariesByRing the primaries in the current ring, and in the next one if there is one
  */
-public record AcceptorSet(List<List<NodeId>> lists) {
+public record AcceptorSet(List<List<NodeId>> primariesByRing) {
 
     public AcceptorSet {
-        lists = List.copyOf(lists);
+        primariesByRing = List.copyOf(primariesByRing);
     }
 
     /** All of them, each once, in the order of the lists. */
     public List<NodeId> members() {
-        if (lists.size() == 1) {
-            return lists.getFirst();
+        if (primariesByRing.size() == 1) {
+            return primariesByRing.getFirst();
         }
         Set<NodeId> members = new LinkedHashSet<>();
-        lists.forEach(members::addAll);
+        primariesByRing.forEach(members::addAll);
         return new ArrayList<>(members);
     }
 
     /** How many are a majority of the present list. */
     public int majority() {
-        return lists.getFirst().size() / 2 + 1;
+        return primariesByRing.getFirst().size() / 2 + 1;
     }
 
     /** Whether these are a quorum. */
-    public boolean isQuorum(Predicate<NodeId> counted) {
-        return isQuorum(counted, counted);
+    public boolean isQuorum(Predicate<NodeId> hasResponded) {
+        return isQuorum(hasResponded, hasResponded);
     }
 
     /**
      * Whether these are a quorum that knows all that was chosen: in a list to come, a replica
      * counts whether or not it is whole, for there is nothing yet that only such lists have chosen.
      */
-    boolean isQuorum(Predicate<NodeId> counted, Predicate<NodeId> whole) {
-        for (int i = 0; i < lists.size(); i++) {
-            List<NodeId> list = lists.get(i);
-            Predicate<NodeId> counts = i == 0 ? whole : counted;
-            int found = 0;
-            for (NodeId node : list) {
-                found += counts.test(node) ? 1 : 0;
+    boolean isQuorum(Predicate<NodeId> hasResponded, Predicate<NodeId> hasRespondedAndIsComplete) {
+        for (int i = 0; i < primariesByRing.size(); i++) {
+            List<NodeId> primaries = primariesByRing.get(i);
+            Predicate<NodeId> isCounted = i == 0 ? hasRespondedAndIsComplete : hasResponded;
+            int count = 0;
+            for (NodeId node : primaries) {
+                count += isCounted.test(node) ? 1 : 0;
             }
-            if (found <= list.size() / 2) {
+            if (count <= primaries.size() / 2) {
                 return false;
             }
         }
@@ -62,8 +62,8 @@ public record AcceptorSet(List<List<NodeId>> lists) {
      * From how many whole replicas of the present list one must have learned to know all that was
      * chosen: as many as are in every majority.
      */
-    public int sources() {
-        int n = lists.getFirst().size();
-        return n - n / 2;
+    public int requiredCatchUpSources() {
+        int primaryCount = primariesByRing.getFirst().size();
+        return primaryCount - primaryCount / 2;
     }
 }

@@ -9,9 +9,9 @@ package coterie.replication.strong.register;
  *
  * @param epoch the ring epoch of the proposal
  * @param round a counter that the proposer raises above all that it has seen
- * @param life the id of the proposer's run; positive except in a ballot that serves as a bound
+ * @param runId the id of the proposer's run; positive except in a ballot that serves as a bound
  */
-public record Ballot(long epoch, long round, long life) implements Comparable<Ballot> {
+public record Ballot(long epoch, long round, long runId) implements Comparable<Ballot> {
 
     /** Below every other: that of a register which nobody has written. */
     public static final Ballot NONE = new Ballot(0, 0, 0);
@@ -20,8 +20,8 @@ public record Ballot(long epoch, long round, long life) implements Comparable<Ba
      * @throws IllegalArgumentException where a part is negative
      */
     public Ballot {
-        if (epoch < 0 || round < 0 || life < 0) {
-            throw new IllegalArgumentException("ballot " + epoch + "." + round + "." + life);
+        if (epoch < 0 || round < 0 || runId < 0) {
+            throw new IllegalArgumentException("ballot " + epoch + "." + round + "." + runId);
         }
     }
 
@@ -31,7 +31,7 @@ public record Ballot(long epoch, long round, long life) implements Comparable<Ba
     }
 
     /** Above all ballots of so many rounds from this one on, and below those of the next one. */
-    Ballot pastRounds(long rounds) {
+    Ballot boundAfterRounds(long rounds) {
         return new Ballot(epoch, round + rounds, 0);
     }
 
@@ -39,8 +39,8 @@ public record Ballot(long epoch, long round, long life) implements Comparable<Ba
         return compareTo(other) > 0;
     }
 
-    static Ballot max(Ballot one, Ballot other) {
-        return one.isAbove(other) ? one : other;
+    static Ballot max(Ballot first, Ballot second) {
+        return first.isAbove(second) ? first : second;
     }
 
     @Override
@@ -50,11 +50,11 @@ public record Ballot(long epoch, long round, long life) implements Comparable<Ba
         }
         return round != other.round
                 ? Long.compare(round, other.round)
-                : Long.compare(life, other.life);
+                : Long.compare(runId, other.runId);
     }
 
     @Override
     public String toString() {
-        return epoch + "." + round + "." + Long.toHexString(life);
+        return epoch + "." + round + "." + Long.toHexString(runId);
     }
 }

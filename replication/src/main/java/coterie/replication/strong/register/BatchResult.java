@@ -20,10 +20,10 @@ final class BatchResult {
     private final Ballot ballot;
     private final LongSupplier clusterMillis;
     private final List<RegisterResult> outcomes = new ArrayList<>();
-    private final List<Proposal> effects = new ArrayList<>();
+    private final List<Proposal> appliedWrites = new ArrayList<>();
     private RegisterState state;
     private boolean isRewrite;
-    private boolean showsOutline;
+    private boolean readNeedsValue;
 
     private BatchResult(RegisterState before, Ballot ballot, LongSupplier clusterMillis) {
         this.clusterMillis = clusterMillis;
@@ -37,9 +37,9 @@ final class BatchResult {
             RegisterState before,
             Ballot ballot,
             LongSupplier clusterMillis) {
-        BatchResult judgement = new BatchResult(before, ballot, clusterMillis);
-        proposals.forEach(proposal -> judgement.outcomes.add(judgement.judge(proposal)));
-        return judgement;
+        BatchResult result = new BatchResult(before, ballot, clusterMillis);
+        proposals.forEach(proposal -> result.outcomes.add(result.evaluate(proposal)));
+        return result;
     }
 
     /**
@@ -52,51 +52,53 @@ final class BatchResult {
             return true;
         }
         long nowMillis = clusterMillis.getAsLong();
-        state = state.expiresAtMillis() <= nowMillis ? state.expired() : state;
+        state = state.expiresAtMillis() <= nowMillis ? state.afterExpiry() : state;
         return nowMillis != Value.NO_TIME;
     }
 
-    private RegisterResult judge(Proposal proposal) {
-        RegisterOperation wish = proposal.wish();
+    private RegisterResult evaluate(Proposal proposal) {
+        RegisterOperation operation = proposal.operation();
         // A transaction with a lower token may still commit, so a higher one waits for it.
-        boolean waits = state.intent() != null && !state.touched(wish.fence()).equals(state);
-        if (waits && proposal.sentIn() == null) {
-            return new RegisterResult.Found(state.outline());
+        boolean mustWait =
+                state.intent() != null
+                        && !state.withFencingToken(operation.fencingToken()).equals(state);
+        if (mustWait && proposal.firstSentBallot() == null) {
+            return new RegisterResult.Found(state.withoutValues());
         }
-        state = waits ? state : state.touched(wish.fence());
-        RegisterResult earlier =
-                wish instanceof RegisterOperation.Write write
-                        ? earlier(write, proposal.sentIn())
+        state = mustWait ? state : state.withFencingToken(operation.fencingToken());
+        RegisterResult earlierResult =
+                operation instanceof RegisterOperation.Write write
+                        ? findEarlierResult(write, proposal.firstSentBallot())
                         : null;
-        if (earlier != null) {
-            return earlier;
+        if (earlierResult != null) {
+            return earlierResult;
         }
-        FencingToken guard = state.against(wish.fence());
-        if (guard != null) {
-            return new RegisterResult.Fenced(guard);
+        FencingToken conflictingToken = state.conflictingToken(operation.fencingToken());
+        if (conflictingToken != null) {
+            return new RegisterResult.Fenced(conflictingToken);
         }
         if (!applyExpiry()
-                && !(wish instanceof RegisterOperation.Rewrite
-                        || wish instanceof RegisterOperation.Resolve)) {
-            return RegisterResult.NoTime.NO_TIME;
+                && !(operation instanceof RegisterOperation.Rewrite
+                        || operation instanceof RegisterOperation.Resolve)) {
+            return RegisterResult.NoClusterTime.NO_CLUSTER_TIME;
         }
-        return switch (wish) {
+        return switch (operation) {
             case RegisterOperation.Read _ -> {
-                showsOutline |= state.lacksValue();
+                readNeedsValue |= state.lacksValue();
                 yield new RegisterResult.Found(state);
             }
             case RegisterOperation.Write write ->
                     state.intent() == null
                             ? apply(proposal, write)
-                            : new RegisterResult.Found(state.outline());
-            case RegisterOperation.Intend intend -> apply(proposal, intend);
+                            : new RegisterResult.Found(state.withoutValues());
+            case RegisterOperation.PlaceIntent placeIntent -> apply(proposal, placeIntent);
             case RegisterOperation.Resolve(Version attempt, boolean isCommitted) -> {
-                state = state.isHeldBy(attempt) ? state.resolved(isCommitted) : state;
+                state = state.isHeldBy(attempt) ? state.withIntentResolved(isCommitted) : state;
                 yield new RegisterResult.Written(null);
             }
             case RegisterOperation.Rewrite rewrite -> {
                 isRewrite = true;
-                state = state.with(rewrite.receipts().apply(state.receipts()));
+                state = state.withReceipts(rewrite.receiptsUpdate().apply(state.receipts()));
                 yield new RegisterResult.Written(null);
             }
         };
@@ -106,76 +108,86 @@ final class BatchResult {
      * Null where the write has surely not taken effect. One that was sent before, and is not among
      * those that the register remembers, has not only if the register remembers all writes since.
      */
-    private @Nullable RegisterResult earlier(
-            RegisterOperation.Write write, @Nullable Ballot sentIn) {
-        if (state.memory().has(write.version())) {
+    private @Nullable RegisterResult findEarlierResult(
+            RegisterOperation.Write write, @Nullable Ballot firstSentBallot) {
+        if (state.recentWrites().contains(write.version())) {
             return new RegisterResult.Written(write.version());
         }
-        if (sentIn != null && !sentIn.isAbove(state.memory().forgotten())) {
+        if (firstSentBallot != null
+                && !firstSentBallot.isAbove(state.recentWrites().evictedUpTo())) {
             return RegisterResult.Unknown.UNKNOWN;
         }
-        RegisterOperation.Once once = write.once();
-        return once == null ? null : byReceipts(once);
+        RegisterOperation.Idempotency idempotency = write.idempotency();
+        return idempotency == null ? null : checkReceipts(idempotency);
     }
 
-    private @Nullable RegisterResult byReceipts(RegisterOperation.Once once) {
-        RegisterResult first = state.receipts().answerTo(once.id());
-        if (first != null) {
-            return first;
+    private @Nullable RegisterResult checkReceipts(RegisterOperation.Idempotency idempotency) {
+        RegisterResult earlierResult = state.receipts().resultOf(idempotency.id());
+        if (earlierResult != null) {
+            return earlierResult;
         }
         // The receipts of this round are not shown, since more of its ballot may follow.
-        Receipts seen = before.receipts();
-        boolean mayBeArchived = state.receipts().archived().isAbove(once.checked());
-        boolean areMany = once.checked().equals(Ballot.NONE) ? seen.areDue() : seen.areFull();
-        return mayBeArchived || areMany ? new RegisterResult.AskArchive(seen) : null;
+        Receipts receipts = before.receipts();
+        boolean mayBeArchived =
+                state.receipts().archivedUpTo().isAbove(idempotency.receiptsCheckedUpTo());
+        boolean needsArchiving =
+                idempotency.receiptsCheckedUpTo().equals(Ballot.NONE)
+                        ? receipts.shouldArchive()
+                        : receipts.isFull();
+        return mayBeArchived || needsArchiving ? new RegisterResult.CheckArchive(receipts) : null;
     }
 
     private RegisterResult apply(Proposal proposal, RegisterOperation.Write write) {
-        boolean holds = write.condition().holds(state);
-        Version named = state.isPresent() ? state.version() : null;
-        if (holds && (write.value() instanceof Content || state.isPresent())) {
-            named = write.version();
-            effects.add(proposal);
-            state = state.written(named, write.value(), ballot);
+        boolean isConditionMet = write.condition().isMetBy(state);
+        Version resultVersion = state.isPresent() ? state.version() : null;
+        if (isConditionMet && (write.value() instanceof Content || state.isPresent())) {
+            resultVersion = write.version();
+            appliedWrites.add(proposal);
+            state = state.withWrite(resultVersion, write.value(), ballot);
         }
-        RegisterOperation.Once once = write.once();
-        if (once != null) {
+        RegisterOperation.Idempotency idempotency = write.idempotency();
+        if (idempotency != null) {
             state =
-                    state.with(
+                    state.withReceipts(
                             state.receipts()
-                                    .plus(new Receipts.Receipt(once.id(), ballot, holds, named)));
+                                    .plus(
+                                            new Receipts.Receipt(
+                                                    idempotency.id(),
+                                                    ballot,
+                                                    isConditionMet,
+                                                    resultVersion)));
         }
-        return holds
-                ? new RegisterResult.Written(named)
-                : new RegisterResult.ConditionFailed(named);
+        return isConditionMet
+                ? new RegisterResult.Written(resultVersion)
+                : new RegisterResult.ConditionFailed(resultVersion);
     }
 
     /**
      * An intent that was sent before and is gone again was void, so it does no harm a second time.
      */
-    private RegisterResult apply(Proposal proposal, RegisterOperation.Intend intend) {
-        Version attempt = intend.intent().attempt();
+    private RegisterResult apply(Proposal proposal, RegisterOperation.PlaceIntent placeIntent) {
+        Version attempt = placeIntent.intent().attempt();
         if (state.intent() != null) {
             return state.isHeldBy(attempt)
                     ? new RegisterResult.Written(attempt)
-                    : new RegisterResult.Found(state.outline());
+                    : new RegisterResult.Found(state.withoutValues());
         }
-        if (!intend.condition().holds(state)) {
+        if (!placeIntent.condition().isMetBy(state)) {
             return new RegisterResult.ConditionFailed(state.isPresent() ? state.version() : null);
         }
-        effects.add(proposal);
-        state = state.heldBy(intend.intent());
+        appliedWrites.add(proposal);
+        state = state.withIntent(placeIntent.intent());
         return new RegisterResult.Written(attempt);
     }
 
     /** The state that they leave. */
-    RegisterState after() {
+    RegisterState newState() {
         return state;
     }
 
     /** Whether that has to be voted for. */
-    boolean isChange() {
-        return isRewrite || !effects.isEmpty() || !state.equals(before);
+    boolean needsVote() {
+        return isRewrite || !appliedWrites.isEmpty() || !state.equals(before);
     }
 
     /** What each is to be told, once that state is chosen. */
@@ -184,17 +196,18 @@ final class BatchResult {
     }
 
     /** Those whose writes are in it, and were not in the state before. */
-    List<Proposal> effects() {
-        return effects;
+    List<Proposal> appliedWrites() {
+        return appliedWrites;
     }
 
     /** Whether they began from an outline, and need the value that it leaves out. */
     boolean lacksValue() {
-        return showsOutline || state.lacksValue();
+        return readNeedsValue || state.lacksValue();
     }
 
     /** Whether all of it can be told of a state that is chosen, without another one. */
     boolean changesNothing(List<Proposal> proposals) {
-        return !isChange() && proposals.stream().allMatch(proposal -> proposal.sentIn() == null);
+        return !needsVote()
+                && proposals.stream().allMatch(proposal -> proposal.firstSentBallot() == null);
     }
 }

@@ -4,14 +4,14 @@ package coterie.replication.strong.register;
 public sealed interface Condition {
 
     /** Whether it holds. */
-    boolean holds(RegisterState state);
+    boolean isMetBy(RegisterState state);
 
     /** No precondition. */
     enum Always implements Condition {
         ALWAYS;
 
         @Override
-        public boolean holds(RegisterState state) {
+        public boolean isMetBy(RegisterState state) {
             return true;
         }
     }
@@ -21,13 +21,13 @@ public sealed interface Condition {
         ABSENT;
 
         @Override
-        public boolean holds(RegisterState state) {
+        public boolean isMetBy(RegisterState state) {
             return !state.isPresent();
         }
     }
 
     /** The key still has this version. */
-    record Unchanged(Version since) implements Condition {
+    record Unchanged(Version version) implements Condition {
 
         /**
          * The key has any value. A reserved version stands for this, so that a proposer of 0.2.0
@@ -37,8 +37,8 @@ public sealed interface Condition {
                 new Unchanged(new Version(0x6b1d_93c4_57e0_a28fL, Long.MIN_VALUE));
 
         @Override
-        public boolean holds(RegisterState state) {
-            return state.isPresent() && (equals(ANY) || since.equals(state.version()));
+        public boolean isMetBy(RegisterState state) {
+            return state.isPresent() && (equals(ANY) || version.equals(state.version()));
         }
     }
 }

@@ -21,7 +21,7 @@ public record FencingToken(String lock, long token) {
     }
 
     /** Whether a key that this one has touched lets the other one through. */
-    boolean admits(FencingToken other) {
+    boolean accepts(FencingToken other) {
         return lock.equals(other.lock) && token <= other.token;
     }
 }

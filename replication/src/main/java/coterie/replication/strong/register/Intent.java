@@ -11,11 +11,13 @@ import org.jspecify.annotations.Nullable;
  * @param id of the transaction
  * @param attempt the attempt that placed the intent, which is also the version of all that
  *     attempt's writes
- * @param next the key's new value, or null if the key is only checked
+ * @param newValue the key's new value, or null if the key is only checked
  */
-public record Intent(String id, Version attempt, @Nullable Value next) {
+public record Intent(String id, Version attempt, @Nullable Value newValue) {
 
-    Intent outline() {
-        return next instanceof Content ? new Intent(id, attempt, RegisterState.LEFT_OUT) : this;
+    Intent withoutValue() {
+        return newValue instanceof Content
+                ? new Intent(id, attempt, RegisterState.OMITTED_VALUE)
+                : this;
     }
 }

@@ -8,47 +8,50 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Proposal {
 
-    private final RegisterOperation wish;
+    private final RegisterOperation operation;
     private final Consumer<RegisterResult> listener;
-    private @Nullable Ballot sentIn;
-    private boolean isAnswered;
+    private @Nullable Ballot firstSentBallot;
+    private boolean isCompleted;
 
     /**
      * @param listener hears once what became of it
      */
-    public Proposal(RegisterOperation wish, Consumer<RegisterResult> listener) {
-        this.wish = wish;
+    public Proposal(RegisterOperation operation, Consumer<RegisterResult> listener) {
+        this.operation = operation;
         this.listener = listener;
     }
 
-    RegisterOperation wish() {
-        return wish;
+    RegisterOperation operation() {
+        return operation;
     }
 
     /** The lowest ballot in which somebody was asked to vote for its effect, or null. */
-    @Nullable Ballot sentIn() {
-        return sentIn;
+    @Nullable Ballot firstSentBallot() {
+        return firstSentBallot;
     }
 
-    void isSent(Ballot ballot) {
-        if (sentIn == null) {
-            sentIn = ballot;
+    void markSent(Ballot ballot) {
+        if (firstSentBallot == null) {
+            firstSentBallot = ballot;
         }
     }
 
     /** Nobody waits any longer. */
-    void giveUp() {
-        answer(sentIn == null ? RegisterResult.NotDone.NOT_DONE : RegisterResult.Unknown.UNKNOWN);
+    void abandon() {
+        complete(
+                firstSentBallot == null
+                        ? RegisterResult.NotDone.NOT_DONE
+                        : RegisterResult.Unknown.UNKNOWN);
     }
 
-    void answer(RegisterResult outcome) {
-        if (!isAnswered) {
-            isAnswered = true;
+    void complete(RegisterResult outcome) {
+        if (!isCompleted) {
+            isCompleted = true;
             listener.accept(outcome);
         }
     }
 
-    boolean isAnswered() {
-        return isAnswered;
+    boolean isCompleted() {
+        return isCompleted;
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public class Proposer {
 
     /** The most proposals of one round. */
-    static final int MAX_IN_ROUND = 64;
+    static final int MAX_BATCH_SIZE = 64;
 
     /** The proposer's connection to the acceptors. */
     public interface Port {
@@ -37,31 +37,31 @@ public class Proposer {
         }
 
         /** Who decides on the key in that epoch. */
-        AcceptorSet electorate();
+        AcceptorSet acceptors();
 
         /** A ballot of the present epoch above all that were used or met here. */
         Ballot nextBallot();
 
-        /** Asks all who decide; their answers go to {@link Proposer#answered}. */
-        void ask(AcceptorRequest request);
+        /** Asks all who decide; their answers go to {@link Proposer#onReply}. */
+        void broadcast(AcceptorRequest request);
 
         /**
          * A condition failed by a state that was chosen some time ago: looks whether it still is.
          */
-        void look(Proposal proposal);
+        void tryQuorumRead(Proposal proposal);
 
         /** Tells what this node's own replica holds, or null where it cannot say. */
-        default void recall(Consumer<@Nullable RegisterState> listener) {
+        default void readLocalState(Consumer<@Nullable RegisterState> listener) {
             listener.accept(null);
         }
     }
 
     /** What was chosen last, and a ballot that a majority has promised since. */
-    public record Chosen(Ballot next, RegisterState state) {}
+    public record ChosenState(Ballot nextBallot, RegisterState state) {}
 
     private enum Phase {
         IDLE,
-        RECALLING,
+        LOADING_VALUES,
         PREPARING,
         ACCEPTING
     }
@@ -70,13 +70,13 @@ public class Proposer {
     private final Deque<Proposal> waiting = new ArrayDeque<>();
     private Phase phase = Phase.IDLE;
     private Ballot ballot = Ballot.NONE;
-    private List<Proposal> round = List.of();
-    private final Map<NodeId, AcceptorReply.Known> promises = new TreeMap<>();
+    private List<Proposal> batch = List.of();
+    private final Map<NodeId, AcceptorReply.CurrentState> promises = new TreeMap<>();
     private final Set<NodeId> votes = new TreeSet<>();
     private final Set<NodeId> nextPromises = new TreeSet<>();
-    private @Nullable BatchResult judgement;
-    private Ballot next = Ballot.NONE;
-    @Nullable Chosen chosen;
+    private @Nullable BatchResult pendingResult;
+    private Ballot nextBallot = Ballot.NONE;
+    @Nullable ChosenState chosen;
 
     public Proposer(Port port) {
         this.port = port;
@@ -85,30 +85,30 @@ public class Proposer {
     /** Takes a proposal, for this round or the next one. */
     public void propose(Proposal proposal) {
         waiting.add(proposal);
-        proceed();
+        startNextRound();
     }
 
     /** Takes one that has to see what is chosen now, whatever was chosen here last. */
-    public void settle(Proposal proposal) {
+    public void proposeWithFreshState(Proposal proposal) {
         waiting.add(proposal);
         if (phase == Phase.IDLE) {
             chosen = null;
-            proceed();
+            startNextRound();
         }
     }
 
-    private void proceed() {
+    private void startNextRound() {
         while (phase == Phase.IDLE && !waiting.isEmpty()) {
-            round = take();
-            if (round.isEmpty()) {
+            batch = takeBatch();
+            if (batch.isEmpty()) {
                 return;
             }
-            Chosen known = chosen;
-            if (known == null || !isOfThisEpoch(known)) {
+            ChosenState lastChosen = chosen;
+            if (lastChosen == null || !isInCurrentEpoch(lastChosen)) {
                 prepare();
             } else {
-                ballot = known.next();
-                continueFrom(known.state());
+                ballot = lastChosen.nextBallot();
+                applyToCachedState(lastChosen.state());
             }
         }
     }
@@ -116,24 +116,24 @@ public class Proposer {
     /**
      * The next ones, but for those that were given up: their clients know that nothing was done.
      */
-    private List<Proposal> take() {
-        List<Proposal> taken = new ArrayList<>();
-        while (!waiting.isEmpty() && taken.size() < maxInRound()) {
-            Proposal next = waiting.remove();
-            if (!next.isAnswered()) {
-                taken.add(next);
+    private List<Proposal> takeBatch() {
+        List<Proposal> proposals = new ArrayList<>();
+        while (!waiting.isEmpty() && proposals.size() < maxBatchSize()) {
+            Proposal proposal = waiting.remove();
+            if (!proposal.isCompleted()) {
+                proposals.add(proposal);
             }
         }
-        return taken;
+        return proposals;
     }
 
     /** What a majority had promised before the ring changed is void. */
-    boolean isOfThisEpoch(Chosen known) {
-        return known.next().epoch() == port.epoch();
+    boolean isInCurrentEpoch(ChosenState lastChosen) {
+        return lastChosen.nextBallot().epoch() == port.epoch();
     }
 
-    int maxInRound() {
-        return MAX_IN_ROUND;
+    int maxBatchSize() {
+        return MAX_BATCH_SIZE;
     }
 
     private void prepare() {
@@ -141,48 +141,48 @@ public class Proposer {
         chosen = null;
         promises.clear();
         ballot = port.nextBallot();
-        port.ask(new AcceptorRequest.Prepare(ballot));
+        port.broadcast(new AcceptorRequest.Prepare(ballot));
     }
 
     /** A replica has answered a request of this proposer's, perhaps of an earlier round. */
-    public void answered(NodeId from, AcceptorRequest request, AcceptorReply answer) {
-        if (!isAsking(request)) {
+    public void onReply(NodeId from, AcceptorRequest request, AcceptorReply reply) {
+        if (!isAwaitingReplies(request)) {
             return;
         }
-        switch (answer) {
-            case AcceptorReply.Known known -> promised(from, known);
-            case AcceptorReply.Voted voted -> voted(from, voted);
-            case AcceptorReply.Refused _, AcceptorReply.Holds _ -> {}
+        switch (reply) {
+            case AcceptorReply.CurrentState promise -> onPromise(from, promise);
+            case AcceptorReply.Voted voted -> onVote(from, voted);
+            case AcceptorReply.Refused _, AcceptorReply.Confirmation _ -> {}
         }
     }
 
-    private void promised(NodeId from, AcceptorReply.Known known) {
-        promises.put(from, known);
-        if (port.electorate().isQuorum(promises::containsKey, this::isWhole)) {
-            Ballot latest = latest();
+    private void onPromise(NodeId from, AcceptorReply.CurrentState promise) {
+        promises.put(from, promise);
+        if (port.acceptors().isQuorum(promises::containsKey, this::hasCompletePromise)) {
+            Ballot latest = highestBallot();
             RegisterState state =
                     promises.values().stream()
-                            .filter(one -> one.ballot().equals(latest))
-                            .map(AcceptorReply.Known::state)
-                            .reduce(Proposer::moreForgotten)
+                            .filter(reply -> reply.ballot().equals(latest))
+                            .map(AcceptorReply.CurrentState::state)
+                            .reduce(Proposer::withHigherEvictionBound)
                             .orElseThrow();
             dropWithdrawn();
             if (isChosen(latest)) {
-                concludeFrom(state);
+                applyToChosenState(state);
             } else {
                 accept(state);
             }
         }
     }
 
-    private boolean isWhole(NodeId node) {
-        AcceptorReply.Known known = promises.get(node);
-        return known != null && known.whole();
+    private boolean hasCompletePromise(NodeId node) {
+        AcceptorReply.CurrentState promise = promises.get(node);
+        return promise != null && promise.isComplete();
     }
 
-    private Ballot latest() {
+    private Ballot highestBallot() {
         return promises.values().stream()
-                .map(AcceptorReply.Known::ballot)
+                .map(AcceptorReply.CurrentState::ballot)
                 .max(Ballot::compareTo)
                 .orElseThrow();
     }
@@ -190,62 +190,67 @@ public class Proposer {
     /**
      * States of one ballot are equal, unless nobody has written: each replica has its own floor.
      */
-    private static RegisterState moreForgotten(RegisterState one, RegisterState other) {
-        return one.memory().forgotten().isAbove(other.memory().forgotten()) ? one : other;
+    private static RegisterState withHigherEvictionBound(
+            RegisterState first, RegisterState second) {
+        return first.recentWrites().evictedUpTo().isAbove(second.recentWrites().evictedUpTo())
+                ? first
+                : second;
     }
 
     /** Whether a majority has voted in the ballot, which is the latest of all that were met. */
     boolean isChosen(Ballot latest) {
-        return port.electorate()
+        return port.acceptors()
                 .isQuorum(node -> {
-                    AcceptorReply.Known known = promises.get(node);
-                    return known != null && known.voted() && known.ballot().equals(latest);
+                    AcceptorReply.CurrentState promise = promises.get(node);
+                    return promise != null && promise.voted() && promise.ballot().equals(latest);
                 });
     }
 
     /** The state was just seen to be chosen: where nothing is to be changed, that is the answer. */
-    void concludeFrom(RegisterState state) {
-        BatchResult judged = BatchResult.of(round, state, ballot, port::clusterMillis);
-        if (!mayAnswer(judged, round)) {
-            accept(judged);
+    void applyToChosenState(RegisterState state) {
+        BatchResult result = BatchResult.of(batch, state, ballot, port::clusterMillis);
+        if (!canSkipVote(result, batch)) {
+            accept(result);
             return;
         }
-        List<Proposal> answered = round;
-        end(new Chosen(ballot, state));
-        tell(answered, judged.outcomes());
-        proceed();
+        List<Proposal> proposals = batch;
+        endRound(new ChosenState(ballot, state));
+        completeAll(proposals, result.outcomes());
+        startNextRound();
     }
 
-    boolean mayAnswer(BatchResult judged, List<Proposal> proposals) {
-        return judged.changesNothing(proposals);
+    boolean canSkipVote(BatchResult result, List<Proposal> proposals) {
+        return result.changesNothing(proposals);
     }
 
     /** The state was chosen by an earlier round, and others may have changed it since. */
-    void continueFrom(RegisterState state) {
-        BatchResult judged = BatchResult.of(round, state, ballot, port::clusterMillis);
-        if (mayAnswer(judged, round)) {
-            List<Proposal> looking = round;
-            round = List.of();
-            looking.forEach(port::look);
-        } else if (judged.lacksValue()) {
-            recall(state);
+    void applyToCachedState(RegisterState state) {
+        BatchResult result = BatchResult.of(batch, state, ballot, port::clusterMillis);
+        if (canSkipVote(result, batch)) {
+            List<Proposal> proposals = batch;
+            batch = List.of();
+            proposals.forEach(port::tryQuorumRead);
+        } else if (result.lacksValue()) {
+            loadLocalValues(state);
         } else {
-            accept(judged);
+            accept(result);
         }
     }
 
     /** Takes the values that an outline leaves out from the own replica, which spares a sync. */
-    private void recall(RegisterState outline) {
+    private void loadLocalValues(RegisterState cachedState) {
         Ballot promised = ballot;
-        phase = Phase.RECALLING;
+        phase = Phase.LOADING_VALUES;
         chosen = null;
-        port.recall(own -> {
-            if (phase != Phase.RECALLING || !ballot.equals(promised)) {
+        port.readLocalState(localState -> {
+            if (phase != Phase.LOADING_VALUES || !ballot.equals(promised)) {
                 return;
             }
-            if (own != null && own.outline().equals(outline) && promised.epoch() == port.epoch()) {
+            if (localState != null
+                    && localState.withoutValues().equals(cachedState)
+                    && promised.epoch() == port.epoch()) {
                 dropWithdrawn();
-                accept(own);
+                accept(localState);
             } else {
                 prepare();
             }
@@ -253,49 +258,49 @@ public class Proposer {
     }
 
     private void dropWithdrawn() {
-        round = round.stream().filter(one -> !one.isAnswered()).toList();
+        batch = batch.stream().filter(proposal -> !proposal.isCompleted()).toList();
     }
 
     private void accept(RegisterState state) {
-        accept(BatchResult.of(round, state, ballot, port::clusterMillis));
+        accept(BatchResult.of(batch, state, ballot, port::clusterMillis));
     }
 
-    private void accept(BatchResult judged) {
+    private void accept(BatchResult result) {
         phase = Phase.ACCEPTING;
         chosen = null;
-        judgement = judged;
-        judged.effects().forEach(proposal -> proposal.isSent(ballot));
+        pendingResult = result;
+        result.appliedWrites().forEach(proposal -> proposal.markSent(ballot));
         votes.clear();
         nextPromises.clear();
-        next = port.nextBallot();
-        port.ask(new AcceptorRequest.Accept(ballot, judged.after(), next));
+        nextBallot = port.nextBallot();
+        port.broadcast(new AcceptorRequest.Accept(ballot, result.newState(), nextBallot));
     }
 
-    private void voted(NodeId from, AcceptorReply.Voted vote) {
+    private void onVote(NodeId from, AcceptorReply.Voted vote) {
         votes.add(from);
         if (vote.nextPromised()) {
             nextPromises.add(from);
         }
-        BatchResult judged = judgement;
-        if (judged != null && port.electorate().isQuorum(votes::contains)) {
-            List<Proposal> answered = round;
-            boolean sparesPhase1 = port.electorate().isQuorum(nextPromises::contains);
-            end(sparesPhase1 ? new Chosen(next, judged.after()) : null);
-            tell(answered, judged.outcomes());
-            proceed();
+        BatchResult result = pendingResult;
+        if (result != null && port.acceptors().isQuorum(votes::contains)) {
+            List<Proposal> proposals = batch;
+            boolean canSkipPhase1 = port.acceptors().isQuorum(nextPromises::contains);
+            endRound(canSkipPhase1 ? new ChosenState(nextBallot, result.newState()) : null);
+            completeAll(proposals, result.outcomes());
+            startNextRound();
         }
     }
 
-    private void end(@Nullable Chosen known) {
+    private void endRound(@Nullable ChosenState lastChosen) {
         phase = Phase.IDLE;
-        round = List.of();
-        judgement = null;
-        chosen = known;
+        batch = List.of();
+        pendingResult = null;
+        chosen = lastChosen;
     }
 
-    private static void tell(List<Proposal> proposals, List<RegisterResult> outcomes) {
+    private static void completeAll(List<Proposal> proposals, List<RegisterResult> outcomes) {
         for (int i = 0; i < proposals.size(); i++) {
-            proposals.get(i).answer(outcomes.get(i));
+            proposals.get(i).complete(outcomes.get(i));
         }
     }
 
@@ -305,22 +310,22 @@ public class Proposer {
     }
 
     /** Whether answers to this request may still bring the round to its end. */
-    public boolean isAsking(AcceptorRequest request) {
+    public boolean isAwaitingReplies(AcceptorRequest request) {
         return switch (request) {
-            case AcceptorRequest.Prepare(Ballot asked) ->
-                    phase == Phase.PREPARING && asked.equals(ballot);
+            case AcceptorRequest.Prepare(Ballot requestBallot) ->
+                    phase == Phase.PREPARING && requestBallot.equals(ballot);
             case AcceptorRequest.Accept accept ->
                     phase == Phase.ACCEPTING && accept.ballot().equals(ballot);
             case AcceptorRequest.Read _,
                     AcceptorRequest.Copy _,
-                    AcceptorRequest.Hold _,
-                    AcceptorRequest.Drop _ ->
+                    AcceptorRequest.CheckTombstone _,
+                    AcceptorRequest.PurgeTombstone _ ->
                     false;
         };
     }
 
     /** The round has come to nothing, for want of answers or since others had promised more. */
-    public void beginAgain() {
+    public void restartRound() {
         if (isBusy()) {
             prepare();
         }
@@ -331,17 +336,17 @@ public class Proposer {
      * be.
      */
     public void withdraw(Proposal proposal) {
-        proposal.giveUp();
+        proposal.abandon();
         waiting.remove(proposal);
-        if (isBusy() && round.stream().allMatch(Proposal::isAnswered)) {
-            end(null);
-            proceed();
+        if (isBusy() && batch.stream().allMatch(Proposal::isCompleted)) {
+            endRound(null);
+            startNextRound();
         }
     }
 
     /** The round cannot succeed, so its proposals are withdrawn. */
-    public void giveUp() {
-        List.copyOf(round).forEach(this::withdraw);
+    public void abandonRound() {
+        List.copyOf(batch).forEach(this::withdraw);
     }
 
     /**
@@ -352,16 +357,16 @@ public class Proposer {
      * the evidence that a write in that ballot had no effect, so the write's outcome would be
      * unknown.
      */
-    public @Nullable Chosen suspend() {
-        Chosen known = chosen;
+    public @Nullable ChosenState suspend() {
+        ChosenState lastChosen = chosen;
         chosen = null;
-        return known == null || known.state().mayBeForgotten()
+        return lastChosen == null || lastChosen.state().isPurgeable()
                 ? null
-                : new Chosen(known.next(), known.state().outline());
+                : new ChosenState(lastChosen.nextBallot(), lastChosen.state().withoutValues());
     }
 
     /** Goes on from what {@link #suspend} gave away, before the first proposal. */
-    public void resume(Chosen known) {
-        chosen = known;
+    public void resume(ChosenState lastChosen) {
+        chosen = lastChosen;
     }
 }

@@ -18,22 +18,22 @@ public class QuorumRead {
     /** The state of the read. */
     public enum Progress {
         /** More answers may tell. */
-        OPEN,
+        PENDING,
         /** The proposal is answered. */
-        ANSWERED,
+        COMPLETED,
         /**
          * Nobody can tell what is chosen, or something is to be changed: a round has to settle it.
          */
-        UNSETTLED
+        NEEDS_ROUND
     }
 
-    private final AcceptorSet electorate;
+    private final AcceptorSet acceptors;
     private final Proposal proposal;
     private final LongSupplier clusterMillis;
-    private final Map<NodeId, AcceptorReply.Known> answers = new TreeMap<>();
+    private final Map<NodeId, AcceptorReply.CurrentState> replies = new TreeMap<>();
 
-    public QuorumRead(AcceptorSet electorate, Proposal proposal, LongSupplier clusterMillis) {
-        this.electorate = electorate;
+    public QuorumRead(AcceptorSet acceptors, Proposal proposal, LongSupplier clusterMillis) {
+        this.acceptors = acceptors;
         this.clusterMillis = clusterMillis;
         this.proposal = proposal;
     }
@@ -43,35 +43,37 @@ public class QuorumRead {
     }
 
     /** Takes a replica's answer. */
-    public Progress answered(NodeId from, AcceptorReply.Known known) {
-        answers.put(from, known);
-        if (known.voted() && isChosen(known.ballot())) {
-            for (AcceptorReply.Known one : answers.values()) {
-                if (one.ballot().equals(known.ballot()) && !one.state().lacksValue()) {
-                    return conclude(one.state());
+    public Progress onReply(NodeId from, AcceptorReply.CurrentState reply) {
+        replies.put(from, reply);
+        if (reply.voted() && isChosen(reply.ballot())) {
+            for (AcceptorReply.CurrentState candidate : replies.values()) {
+                if (candidate.ballot().equals(reply.ballot()) && !candidate.state().lacksValue()) {
+                    return evaluate(candidate.state());
                 }
             }
         }
-        return answers.size() == electorate.members().size() ? Progress.UNSETTLED : Progress.OPEN;
+        return replies.size() == acceptors.members().size()
+                ? Progress.NEEDS_ROUND
+                : Progress.PENDING;
     }
 
     boolean isChosen(Ballot ballot) {
-        return electorate.isQuorum(node -> {
-            AcceptorReply.Known known = answers.get(node);
-            return known != null && known.voted() && known.ballot().equals(ballot);
+        return acceptors.isQuorum(node -> {
+            AcceptorReply.CurrentState reply = replies.get(node);
+            return reply != null && reply.voted() && reply.ballot().equals(ballot);
         });
     }
 
-    private Progress conclude(RegisterState state) {
-        BatchResult judged = BatchResult.of(List.of(proposal), state, Ballot.NONE, clusterMillis);
-        if (!mayAnswer(judged)) {
-            return Progress.UNSETTLED;
+    private Progress evaluate(RegisterState state) {
+        BatchResult result = BatchResult.of(List.of(proposal), state, Ballot.NONE, clusterMillis);
+        if (!canSkipVote(result)) {
+            return Progress.NEEDS_ROUND;
         }
-        proposal.answer(judged.outcomes().getFirst());
-        return Progress.ANSWERED;
+        proposal.complete(result.outcomes().getFirst());
+        return Progress.COMPLETED;
     }
 
-    boolean mayAnswer(BatchResult judged) {
-        return judged.changesNothing(List.of(proposal));
+    boolean canSkipVote(BatchResult result) {
+        return result.changesNothing(List.of(proposal));
     }
 }

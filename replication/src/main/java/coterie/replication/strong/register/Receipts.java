@@ -10,19 +10,19 @@ import org.jspecify.annotations.Nullable;
  * <p>A receipt is chosen atomically with its write. Every vote carries all receipts, so they move
  * to an archive once there are a few.
  *
- * @param kept oldest first
- * @param archived the receipts up to this ballot have moved to the archive
+ * @param entries oldest first
+ * @param archivedUpTo the receipts up to this ballot have moved to the archive
  */
-public record Receipts(List<Receipt> kept, Ballot archived) {
+public record Receipts(List<Receipt> entries, Ballot archivedUpTo) {
 
     /** Of a register that no such write has touched. */
     public static final Receipts NONE = new Receipts(List.of(), Ballot.NONE);
 
     /** So many are worth archiving. */
-    static final int DUE = 8;
+    static final int ARCHIVE_THRESHOLD = 8;
 
     /** With so many, a round adds none until some are archived. */
-    static final int MOST = 128;
+    static final int CAPACITY = 128;
 
     /**
      * The result of one write.
@@ -35,18 +35,18 @@ public record Receipts(List<Receipt> kept, Ballot archived) {
             RequestId id, Ballot ballot, boolean isWritten, @Nullable Version version) {}
 
     public Receipts {
-        kept = List.copyOf(kept);
+        entries = List.copyOf(entries);
     }
 
     /** What a write of this id is to be told, or null where no receipt of it is kept. */
-    public @Nullable RegisterResult answerTo(RequestId id) {
-        for (Receipt receipt : kept) {
+    public @Nullable RegisterResult resultOf(RequestId id) {
+        for (Receipt receipt : entries) {
             if (receipt.id().equals(id)) {
                 return receipt.isWritten()
                         ? new RegisterResult.Written(receipt.version())
                         : new RegisterResult.ConditionFailed(receipt.version());
             }
-            if (receipt.id().isNamedAs(id)) {
+            if (receipt.id().hasSameIdHash(id)) {
                 return RegisterResult.IdInUse.ID_IN_USE;
             }
         }
@@ -54,30 +54,30 @@ public record Receipts(List<Receipt> kept, Ballot archived) {
     }
 
     /** The ballot of the newest one, kept or archived. */
-    public Ballot latest() {
-        return kept.isEmpty() ? archived : kept.getLast().ballot();
+    public Ballot latestBallot() {
+        return entries.isEmpty() ? archivedUpTo : entries.getLast().ballot();
     }
 
     /** Whether they should be archived. */
-    public boolean areDue() {
-        return kept.size() >= DUE;
+    public boolean shouldArchive() {
+        return entries.size() >= ARCHIVE_THRESHOLD;
     }
 
     /** Whether they must be archived before there is another. */
-    public boolean areFull() {
-        return kept.size() >= MOST;
+    public boolean isFull() {
+        return entries.size() >= CAPACITY;
     }
 
     Receipts plus(Receipt receipt) {
-        List<Receipt> more = new ArrayList<>(kept);
-        more.add(receipt);
-        return new Receipts(more, archived);
+        List<Receipt> extended = new ArrayList<>(entries);
+        extended.add(receipt);
+        return new Receipts(extended, archivedUpTo);
     }
 
     /** Without those up to the ballot, which the archive has. */
-    public Receipts archivedUpTo(Ballot ballot) {
+    public Receipts withArchivedUpTo(Ballot ballot) {
         return new Receipts(
-                kept.stream().filter(one -> one.ballot().isAbove(ballot)).toList(),
-                Ballot.max(archived, ballot));
+                entries.stream().filter(receipt -> receipt.ballot().isAbove(ballot)).toList(),
+                Ballot.max(archivedUpTo, ballot));
     }
 }

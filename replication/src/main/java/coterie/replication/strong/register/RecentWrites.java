@@ -7,38 +7,42 @@ import java.util.List;
  * A register's recent writes. A proposer that received no votes uses them to find out whether its
  * write took effect.
  *
- * @param runs oldest first
- * @param forgotten the highest ballot of a write that has been evicted
+ * @param ranges oldest first
+ * @param evictedUpTo the highest ballot of a write that has been evicted
  */
-public record RecentWrites(List<Run> runs, Ballot forgotten) {
+public record RecentWrites(List<VersionRange> ranges, Ballot evictedUpTo) {
 
     /** So many runs are remembered, and all of the last round. */
-    static final int MAX_RUNS = 4;
+    static final int MAX_RANGES = 4;
 
     /** Consecutively numbered writes of one proposer in one ballot. */
-    public record Run(Ballot ballot, long life, long first, long last) {
+    public record VersionRange(Ballot ballot, long runId, long first, long last) {
 
-        private boolean has(Version version) {
-            return life == version.life() && first <= version.number() && version.number() <= last;
+        private boolean contains(Version version) {
+            return runId == version.runId()
+                    && first <= version.number()
+                    && version.number() <= last;
         }
 
-        private boolean isFollowedBy(Version version, Ballot by) {
-            return ballot.equals(by) && life == version.life() && version.number() == last + 1;
+        private boolean isFollowedBy(Version version, Ballot writeBallot) {
+            return ballot.equals(writeBallot)
+                    && runId == version.runId()
+                    && version.number() == last + 1;
         }
     }
 
     public RecentWrites {
-        runs = List.copyOf(runs);
+        ranges = List.copyOf(ranges);
     }
 
     /** Of no write. */
-    static RecentWrites since(Ballot forgotten) {
-        return new RecentWrites(List.of(), forgotten);
+    static RecentWrites empty(Ballot evictedUpTo) {
+        return new RecentWrites(List.of(), evictedUpTo);
     }
 
-    boolean has(Version version) {
-        for (Run run : runs) {
-            if (run.has(version)) {
+    boolean contains(Version version) {
+        for (VersionRange range : ranges) {
+            if (range.contains(version)) {
                 return true;
             }
         }
@@ -47,17 +51,18 @@ public record RecentWrites(List<Run> runs, Ballot forgotten) {
 
     /** The same with one more write. */
     RecentWrites plus(Version version, Ballot ballot) {
-        List<Run> more = new ArrayList<>(runs);
-        if (!more.isEmpty() && more.getLast().isFollowedBy(version, ballot)) {
-            Run last = more.removeLast();
-            more.add(new Run(ballot, last.life(), last.first(), version.number()));
-            return new RecentWrites(more, forgotten);
+        List<VersionRange> newRanges = new ArrayList<>(ranges);
+        if (!newRanges.isEmpty() && newRanges.getLast().isFollowedBy(version, ballot)) {
+            VersionRange last = newRanges.removeLast();
+            newRanges.add(new VersionRange(ballot, last.runId(), last.first(), version.number()));
+            return new RecentWrites(newRanges, evictedUpTo);
         }
-        more.add(new Run(ballot, version.life(), version.number(), version.number()));
-        Ballot gone = forgotten;
-        while (more.size() > MAX_RUNS && !more.getFirst().ballot().equals(ballot)) {
-            gone = Ballot.max(gone, more.removeFirst().ballot());
+        newRanges.add(
+                new VersionRange(ballot, version.runId(), version.number(), version.number()));
+        Ballot newEvictedUpTo = evictedUpTo;
+        while (newRanges.size() > MAX_RANGES && !newRanges.getFirst().ballot().equals(ballot)) {
+            newEvictedUpTo = Ballot.max(newEvictedUpTo, newRanges.removeFirst().ballot());
         }
-        return new RecentWrites(more, gone);
+        return new RecentWrites(newRanges, newEvictedUpTo);
     }
 }

@@ -1,7 +1,7 @@
 package coterie.replication.strong.register;
 
-import coterie.replication.strong.register.PartitionState.Part;
-import coterie.replication.strong.register.Register.Knowledge;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
+import coterie.replication.strong.register.Register.VoteIntegrity;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -35,18 +35,18 @@ import org.jspecify.annotations.Nullable;
 public final class RegisterCodec {
 
     private static final int HAS_VERSION = 1;
-    private static final int LEFT_OUT = 2;
+    private static final int VALUE_OMITTED = 2;
     private static final int HAS_RECEIPTS = 4;
     private static final int HAS_INTENT = 8;
     private static final int WRITTEN = 2;
     private static final int VOTED = 1;
     private static final int PARTIAL = 2;
-    private static final int DAMAGED = 4;
-    private static final int WHOLE = 1;
-    private static final int COMING = 2;
-    private static final int MEMBER = 4;
+    private static final int CORRUPT = 4;
+    private static final int COMPLETE = 1;
+    private static final int INCOMING = 2;
+    private static final int CURRENT = 4;
 
-    private static final int MIN_RUN_BYTES = 2 + Long.BYTES + Long.BYTES + 2;
+    private static final int MIN_RANGE_BYTES = 2 + Long.BYTES + Long.BYTES + 2;
 
     private RegisterCodec() {}
 
@@ -54,23 +54,23 @@ public final class RegisterCodec {
     public static void encode(Output out, Ballot ballot) {
         out.varint(ballot.epoch());
         out.varint(ballot.round());
-        out.u64(ballot.life());
+        out.u64(ballot.runId());
     }
 
     /** Reads one. */
     public static Ballot decodeBallot(Input in) throws MalformedException {
         long epoch = in.varint();
         long round = in.varint();
-        long life = in.u64();
-        if (epoch < 0 || round < 0 || life < 0) {
-            throw new MalformedException("a ballot of " + epoch + ", " + round + ", " + life);
+        long runId = in.u64();
+        if (epoch < 0 || round < 0 || runId < 0) {
+            throw new MalformedException("a ballot of " + epoch + ", " + round + ", " + runId);
         }
-        return new Ballot(epoch, round, life);
+        return new Ballot(epoch, round, runId);
     }
 
     /** Writes what names a write. */
     public static void encode(Output out, Version version) {
-        out.u64(version.life());
+        out.u64(version.runId());
         out.varint(version.number());
     }
 
@@ -80,15 +80,15 @@ public final class RegisterCodec {
     }
 
     /** Writes a lock's token, or that there is none. */
-    public static void encode(Output out, @Nullable FencingToken fence) {
-        out.text(fence == null ? "" : fence.lock());
-        if (fence != null) {
-            out.varint(fence.token());
+    public static void encode(Output out, @Nullable FencingToken fencingToken) {
+        out.text(fencingToken == null ? "" : fencingToken.lock());
+        if (fencingToken != null) {
+            out.varint(fencingToken.token());
         }
     }
 
     /** Reads it. */
-    public static @Nullable FencingToken decodeFence(Input in) throws MalformedException {
+    public static @Nullable FencingToken decodeFencingToken(Input in) throws MalformedException {
         String lock = in.text();
         if (lock.isEmpty()) {
             return null;
@@ -104,29 +104,29 @@ public final class RegisterCodec {
     public static void encode(Output out, RegisterState state) {
         Version version = state.version();
         Intent intent = state.intent();
-        boolean isLeftOut = RegisterState.LEFT_OUT.equals(state.content());
+        boolean isValueOmitted = RegisterState.OMITTED_VALUE.equals(state.content());
         boolean hasReceipts = !state.receipts().equals(Receipts.NONE);
         out.u8(
                 (version == null ? 0 : HAS_VERSION)
-                        | (isLeftOut ? LEFT_OUT : 0)
+                        | (isValueOmitted ? VALUE_OMITTED : 0)
                         | (intent == null ? 0 : HAS_INTENT)
                         | (hasReceipts ? HAS_RECEIPTS : 0));
         if (version != null) {
             encode(out, version);
         }
         Content content = state.content();
-        if (!isLeftOut) {
+        if (!isValueOmitted) {
             VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
         }
-        encode(out, state.fence());
-        RecentWrites memory = state.memory();
-        encode(out, memory.forgotten());
-        out.varint(memory.runs().size());
-        for (RecentWrites.Run run : memory.runs()) {
-            encode(out, run.ballot());
-            out.u64(run.life());
-            out.varint(run.first());
-            out.varint(run.last());
+        encode(out, state.fencingToken());
+        RecentWrites recentWrites = state.recentWrites();
+        encode(out, recentWrites.evictedUpTo());
+        out.varint(recentWrites.ranges().size());
+        for (RecentWrites.VersionRange range : recentWrites.ranges()) {
+            encode(out, range.ballot());
+            out.u64(range.runId());
+            out.varint(range.first());
+            out.varint(range.last());
         }
         if (hasReceipts) {
             encode(out, state.receipts());
@@ -138,12 +138,12 @@ public final class RegisterCodec {
 
     /** Writes an intent. */
     public static void encode(Output out, Intent intent) {
-        Value next = intent.next();
+        Value newValue = intent.newValue();
         out.text(intent.id());
         encode(out, intent.attempt());
-        out.u8(next == null ? 0 : 1);
-        if (next != null) {
-            VersionCodec.encode(out, next);
+        out.u8(newValue == null ? 0 : 1);
+        if (newValue != null) {
+            VersionCodec.encode(out, newValue);
         }
     }
 
@@ -154,14 +154,14 @@ public final class RegisterCodec {
     }
 
     private static void encode(Output out, Receipts receipts) {
-        encode(out, receipts.archived());
-        out.varint(receipts.kept().size());
-        for (Receipts.Receipt receipt : receipts.kept()) {
+        encode(out, receipts.archivedUpTo());
+        out.varint(receipts.entries().size());
+        for (Receipts.Receipt receipt : receipts.entries()) {
             Version version = receipt.version();
             out.u8((version == null ? 0 : HAS_VERSION) | (receipt.isWritten() ? WRITTEN : 0));
-            out.u64(receipt.id().high());
-            out.u64(receipt.id().low());
-            out.u64(receipt.id().digest());
+            out.u64(receipt.id().idHashHigh());
+            out.u64(receipt.id().idHashLow());
+            out.u64(receipt.id().contentHash());
             encode(out, receipt.ballot());
             if (version != null) {
                 encode(out, version);
@@ -170,16 +170,16 @@ public final class RegisterCodec {
     }
 
     private static Receipts decodeReceipts(Input in) throws MalformedException {
-        Ballot archived = decodeBallot(in);
-        List<Receipts.Receipt> kept = new ArrayList<>();
-        for (int left = in.count(3 * Long.BYTES); left > 0; left--) {
+        Ballot archivedUpTo = decodeBallot(in);
+        List<Receipts.Receipt> entries = new ArrayList<>();
+        for (int remaining = in.count(3 * Long.BYTES); remaining > 0; remaining--) {
             int flags = in.u8();
             RequestId id = new RequestId(in.u64(), in.u64(), in.u64());
             Ballot ballot = decodeBallot(in);
             Version version = (flags & HAS_VERSION) != 0 ? decodeVersion(in) : null;
-            kept.add(new Receipts.Receipt(id, ballot, (flags & WRITTEN) != 0, version));
+            entries.add(new Receipts.Receipt(id, ballot, (flags & WRITTEN) != 0, version));
         }
-        return new Receipts(kept, archived);
+        return new Receipts(entries, archivedUpTo);
     }
 
     /** Reads one. */
@@ -187,31 +187,40 @@ public final class RegisterCodec {
         int flags = in.u8();
         Version version = (flags & HAS_VERSION) != 0 ? decodeVersion(in) : null;
         Value value =
-                (flags & LEFT_OUT) != 0 ? RegisterState.LEFT_OUT : VersionCodec.decodeValue(in);
-        FencingToken fence = decodeFence(in);
-        Ballot forgotten = decodeBallot(in);
-        int count = in.count(MIN_RUN_BYTES);
-        List<RecentWrites.Run> runs = new ArrayList<>(count);
+                (flags & VALUE_OMITTED) != 0
+                        ? RegisterState.OMITTED_VALUE
+                        : VersionCodec.decodeValue(in);
+        FencingToken fencingToken = decodeFencingToken(in);
+        Ballot evictedUpTo = decodeBallot(in);
+        int count = in.count(MIN_RANGE_BYTES);
+        List<RecentWrites.VersionRange> ranges = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            runs.add(new RecentWrites.Run(decodeBallot(in), in.u64(), in.varint(), in.varint()));
+            ranges.add(
+                    new RecentWrites.VersionRange(
+                            decodeBallot(in), in.u64(), in.varint(), in.varint()));
         }
-        Content content = value instanceof Content there ? there : null;
+        Content content = value instanceof Content liveContent ? liveContent : null;
         Receipts receipts = (flags & HAS_RECEIPTS) != 0 ? decodeReceipts(in) : Receipts.NONE;
         Intent intent = (flags & HAS_INTENT) != 0 ? decodeIntent(in) : null;
         return new RegisterState(
-                version, content, fence, new RecentWrites(runs, forgotten), receipts, intent);
+                version,
+                content,
+                fencingToken,
+                new RecentWrites(ranges, evictedUpTo),
+                receipts,
+                intent);
     }
 
     /** Writes a register. */
     public static void encode(Output out, Register register) {
-        int knowledge =
-                switch (register.knowledge()) {
-                    case WHOLE -> 0;
+        int voteIntegrity =
+                switch (register.voteIntegrity()) {
+                    case COMPLETE -> 0;
                     case PARTIAL -> PARTIAL;
-                    case DAMAGED -> DAMAGED;
+                    case CORRUPT -> CORRUPT;
                 };
-        out.u8((register.voted() ? VOTED : 0) | knowledge);
-        out.varint(register.since());
+        out.u8((register.voted() ? VOTED : 0) | voteIntegrity);
+        out.varint(register.sinceEpoch());
         encode(out, register.promised());
         encode(out, register.ballot());
         encode(out, register.state());
@@ -220,45 +229,50 @@ public final class RegisterCodec {
     /** Reads it. */
     public static Register decodeRegister(Input in) throws MalformedException {
         int flags = in.u8();
-        Knowledge knowledge =
-                (flags & DAMAGED) != 0
-                        ? Knowledge.DAMAGED
-                        : (flags & PARTIAL) != 0 ? Knowledge.PARTIAL : Knowledge.WHOLE;
-        long since = in.varint();
+        VoteIntegrity voteIntegrity =
+                (flags & CORRUPT) != 0
+                        ? VoteIntegrity.CORRUPT
+                        : (flags & PARTIAL) != 0 ? VoteIntegrity.PARTIAL : VoteIntegrity.COMPLETE;
+        long sinceEpoch = in.varint();
         return new Register(
-                since,
+                sinceEpoch,
                 decodeBallot(in),
                 decodeBallot(in),
                 (flags & VOTED) != 0,
-                knowledge,
+                voteIntegrity,
                 decodeState(in));
     }
 
     /** Writes what a replica knows of a partition. */
     public static void encode(Output out, PartitionState partition) {
-        int part =
-                switch (partition.part()) {
+        int role =
+                switch (partition.role()) {
                     case NONE -> 0;
-                    case COMING -> COMING;
-                    case MEMBER -> MEMBER;
+                    case INCOMING -> INCOMING;
+                    case CURRENT -> CURRENT;
                 };
-        out.u8((partition.whole() ? WHOLE : 0) | part);
+        out.u8((partition.isComplete() ? COMPLETE : 0) | role);
         out.varint(partition.epoch());
-        out.varint(partition.since());
-        encode(out, partition.floor());
-        encode(out, partition.high());
+        out.varint(partition.sinceEpoch());
+        encode(out, partition.promiseFloor());
+        encode(out, partition.promiseCeiling());
     }
 
     /** Reads it. */
     public static PartitionState decodePartition(Input in) throws MalformedException {
         int flags = in.u8();
-        Part part =
-                (flags & MEMBER) != 0
-                        ? Part.MEMBER
-                        : (flags & COMING) != 0 ? Part.COMING : Part.NONE;
+        ReplicaRole role =
+                (flags & CURRENT) != 0
+                        ? ReplicaRole.CURRENT
+                        : (flags & INCOMING) != 0 ? ReplicaRole.INCOMING : ReplicaRole.NONE;
         long epoch = in.varint();
-        long since = in.varint();
+        long sinceEpoch = in.varint();
         return new PartitionState(
-                epoch, part, since, (flags & WHOLE) != 0, decodeBallot(in), decodeBallot(in));
+                epoch,
+                role,
+                sinceEpoch,
+                (flags & COMPLETE) != 0,
+                decodeBallot(in),
+                decodeBallot(in));
     }
 }

@@ -8,61 +8,64 @@ import org.jspecify.annotations.Nullable;
 public sealed interface RegisterOperation {
 
     /** The lock's token with which it comes, or null. */
-    @Nullable FencingToken fence();
+    @Nullable FencingToken fencingToken();
 
     /** Reads the register. */
-    record Read(@Nullable FencingToken fence) implements RegisterOperation {}
+    record Read(@Nullable FencingToken fencingToken) implements RegisterOperation {}
 
     /**
      * Writes or deletes the value.
      *
      * @param version the id of this write
      * @param value the new content, or a tombstone to delete the key
-     * @param once null where the client gave no request id
+     * @param idempotency null where the client gave no request id
      */
     record Write(
             Version version,
             Condition condition,
             Value value,
-            @Nullable FencingToken fence,
-            @Nullable Once once)
+            @Nullable FencingToken fencingToken,
+            @Nullable Idempotency idempotency)
             implements RegisterOperation {
 
         /** One without a request id. */
         public Write(
-                Version version, Condition condition, Value value, @Nullable FencingToken fence) {
-            this(version, condition, value, fence, null);
+                Version version,
+                Condition condition,
+                Value value,
+                @Nullable FencingToken fencingToken) {
+            this(version, condition, value, fencingToken, null);
         }
     }
 
     /**
      * Lets a write take effect only where there is no receipt of it.
      *
-     * @param checked it is known that no receipt up to this ballot has the id
+     * @param receiptsCheckedUpTo it is known that no receipt up to this ballot has the id
      */
-    record Once(RequestId id, Ballot checked) {}
+    record Idempotency(RequestId id, Ballot receiptsCheckedUpTo) {}
 
     /**
      * Has the acceptors vote for the current value again, which repairs those that lack it.
      *
-     * @param receipts transforms the receipts; it may be applied more than once
+     * @param receiptsUpdate transforms the receipts; it may be applied more than once
      */
-    record Rewrite(UnaryOperator<Receipts> receipts) implements RegisterOperation {
+    record Rewrite(UnaryOperator<Receipts> receiptsUpdate) implements RegisterOperation {
 
         @Override
-        public @Nullable FencingToken fence() {
+        public @Nullable FencingToken fencingToken() {
             return null;
         }
     }
 
     /** Places a transaction's intent, if the condition holds. */
-    record Intend(Intent intent, Condition condition, @Nullable FencingToken fence)
+    record PlaceIntent(Intent intent, Condition condition, @Nullable FencingToken fencingToken)
             implements RegisterOperation {}
 
     /** Removes this attempt's intent, if it is still there, and applies or discards its value. */
     record Resolve(Version attempt, boolean isCommitted) implements RegisterOperation {
         @Override
-        public @Nullable FencingToken fence() {
+        public @Nullable FencingToken fencingToken() {
             return null;
         }
     }

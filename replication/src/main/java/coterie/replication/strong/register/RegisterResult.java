@@ -21,9 +21,9 @@ public sealed interface RegisterResult {
     /**
      * The condition did not hold at one moment between the request and this.
      *
-     * @param present the version of the value that was there, or null
+     * @param currentVersion the version of the value that was there, or null
      */
-    record ConditionFailed(@Nullable Version present) implements RegisterResult {}
+    record ConditionFailed(@Nullable Version currentVersion) implements RegisterResult {}
 
     /** Another write has had this request id; nothing was changed. */
     enum IdInUse implements RegisterResult {
@@ -34,16 +34,16 @@ public sealed interface RegisterResult {
      * Nothing was changed, because the write's receipt may be in the archive, or because receipts
      * must be archived first.
      *
-     * @param seen all receipts up to their latest ballot
+     * @param receipts all receipts up to their latest ballot
      */
-    record AskArchive(Receipts seen) implements RegisterResult {}
+    record CheckArchive(Receipts receipts) implements RegisterResult {}
 
     /**
      * A higher fencing token, or one of another lock, guards the key. Nothing was changed.
      *
-     * @param by the token that the key has seen
+     * @param recordedToken the token that the key has seen
      */
-    record Fenced(FencingToken by) implements RegisterResult {}
+    record Fenced(FencingToken recordedToken) implements RegisterResult {}
 
     /** The write has taken effect, or may still do so, or never will. */
     enum Unknown implements RegisterResult {
@@ -59,7 +59,7 @@ public sealed interface RegisterResult {
     }
 
     /** The value has an expiry, and the node has no cluster time. The write was not applied. */
-    enum NoTime implements RegisterResult {
-        NO_TIME
+    enum NoClusterTime implements RegisterResult {
+        NO_CLUSTER_TIME
     }
 }

@@ -9,21 +9,21 @@ import java.security.NoSuchAlgorithmException;
 /**
  * The idempotency key that identifies a write when a client resends it.
  *
- * @param high the first half of a hash of the key and the client's id
- * @param low the second half
- * @param digest of the write's content, to detect a different write with the same id
+ * @param idHashHigh the first half of a hash of the key and the client's id
+ * @param idHashLow the second half
+ * @param contentHash of the write's content, to detect a different write with the same id
  */
-public record RequestId(long high, long low, long digest) {
+public record RequestId(long idHashHigh, long idHashLow, long contentHash) {
 
-    boolean isNamedAs(RequestId other) {
-        return high == other.high && low == other.low;
+    boolean hasSameIdHash(RequestId other) {
+        return idHashHigh == other.idHashHigh && idHashLow == other.idHashLow;
     }
 
     /** The SHA-256 of a line of text and some bytes. */
-    public static ByteBuffer hash(String head, byte[] bytes) {
+    public static ByteBuffer hash(String line, byte[] bytes) {
         try {
             MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            sha.update((head + "\n").getBytes(UTF_8));
+            sha.update((line + "\n").getBytes(UTF_8));
             return ByteBuffer.wrap(sha.digest(bytes));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every JVM has SHA-256", e);

@@ -8,16 +8,17 @@ import org.jspecify.annotations.Nullable;
  * The unique id of a write to a strong key. No other write to any key reuses it, even after the key
  * is deleted and purged.
  *
- * @param life the id of the proposing node's run
+ * @param runId the id of the proposing node's run
  * @param number the write's sequence number in that run
  */
-public record Version(long life, long number) {
+public record Version(long runId, long number) {
 
-    private static final Pattern TEXT = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
+    private static final Pattern TEXT_PATTERN =
+            Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
 
     /** The one that {@link #toString} shows so, or null if none does. */
     public static @Nullable Version parse(String text) {
-        Matcher matcher = TEXT.matcher(text);
+        Matcher matcher = TEXT_PATTERN.matcher(text);
         if (!matcher.matches()) {
             return null;
         }
@@ -31,13 +32,13 @@ public record Version(long life, long number) {
     /**
      * The version of the delete by which this write's value expires. No write has such a number.
      */
-    Version expired() {
-        return new Version(life, number | Long.MIN_VALUE);
+    Version afterExpiry() {
+        return new Version(runId, number | Long.MIN_VALUE);
     }
 
     /** In the digits 0 to 9 and a to f, and a hyphen. */
     @Override
     public String toString() {
-        return Long.toHexString(life) + "-" + Long.toHexString(number);
+        return Long.toHexString(runId) + "-" + Long.toHexString(number);
     }
 }

@@ -11,32 +11,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * The promises that a replica keeps only in memory, which spares phase 1 its sync.
  *
- * <p>Such a promise never exceeds the partition's stored {@link PartitionState#high}. A restarted
- * replica refuses all ballots up to that bound, and so keeps every promise that it has forgotten.
- * Refusing more than was promised is always safe.
+ * <p>Such a promise never exceeds the partition's stored {@link PartitionState#promiseCeiling}. A
+ * restarted replica refuses all ballots up to that bound, and so keeps every promise that it has
+ * forgotten. Refusing more than was promised is always safe.
  */
 public final class VolatilePromises {
 
-    private final Map<PartitionId, Ballot> highAtStart = new HashMap<>();
+    private final Map<PartitionId, Ballot> ceilingAtStart = new HashMap<>();
     private final SequencedMap<Key, Ballot> promised = new LinkedHashMap<>();
     private Ballot epochStart = Ballot.NONE;
 
     /** Whether a stored state lets the ballot be promised in memory. */
-    public static boolean isCovered(Ballot ballot, PartitionState stored) {
-        return stored.whole() && !ballot.isAbove(stored.high());
+    public static boolean canPromiseInMemory(Ballot ballot, PartitionState stored) {
+        return stored.isComplete() && !ballot.isAbove(stored.promiseCeiling());
     }
 
-    public boolean isOpen(PartitionId partition) {
-        return highAtStart.containsKey(partition);
+    public boolean hasStartupCeiling(PartitionId partition) {
+        return ceilingAtStart.containsKey(partition);
     }
 
     /** Takes the stored bound, before the partition's first request since the start. */
-    public void open(PartitionId partition, Ballot high) {
-        highAtStart.putIfAbsent(partition, high);
+    public void recordStartupCeiling(PartitionId partition, Ballot ceiling) {
+        ceilingAtStart.putIfAbsent(partition, ceiling);
     }
 
     /** A new epoch voids all earlier ballots, so their promises are no longer needed. */
-    public void enter(long epoch) {
+    public void advanceToEpoch(long epoch) {
         if (epoch > epochStart.epoch()) {
             epochStart = Ballot.startOf(epoch);
             promised.clear();
@@ -44,18 +44,18 @@ public final class VolatilePromises {
     }
 
     /** The refusal of a request that would break a promise, or null if the acceptor decides. */
-    public AcceptorReply.@Nullable Refused refusal(
+    public AcceptorReply.@Nullable Refused rejectionOf(
             PartitionId partition, Key key, AcceptorRequest request) {
         Ballot bound =
                 Ballot.max(
-                        highAtStart.getOrDefault(partition, Ballot.NONE),
+                        ceilingAtStart.getOrDefault(partition, Ballot.NONE),
                         promised.getOrDefault(key, epochStart));
-        boolean isRefused =
+        boolean isRejected =
                 (request instanceof AcceptorRequest.Prepare(Ballot ballot)
                                 && !ballot.isAbove(bound))
                         || (request instanceof AcceptorRequest.Accept accept
                                 && bound.isAbove(accept.ballot()));
-        return isRefused ? new AcceptorReply.Refused(bound) : null;
+        return isRejected ? new AcceptorReply.Refused(bound) : null;
     }
 
     /** Promises a ballot that was not refused. */
@@ -64,7 +64,7 @@ public final class VolatilePromises {
     }
 
     /** The acceptor has durably answered, so it has stored a promise of at least that ballot. */
-    public void stored(Key key, AcceptorRequest request) {
+    public void onStored(Key key, AcceptorRequest request) {
         Ballot ballot =
                 switch (request) {
                     case AcceptorRequest.Prepare prepare -> prepare.ballot();
@@ -81,9 +81,9 @@ public final class VolatilePromises {
     }
 
     /**
-     * Returns the oldest promise, and makes it the newest. It stays until it is {@link #stored}.
+     * Returns the oldest promise, and makes it the newest. It stays until it is {@link #onStored}.
      */
-    public Map.Entry<Key, Ballot> rotate() {
+    public Map.Entry<Key, Ballot> requeueOldest() {
         Map.Entry<Key, Ballot> oldest = promised.pollFirstEntry();
         promised.put(oldest.getKey(), oldest.getValue());
         return oldest;

@@ -2,8 +2,8 @@ package coterie.replication.strong.rollback;
 
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
+import coterie.replication.shard.RollbackWitnesses;
 import coterie.replication.shard.StateStore;
-import coterie.replication.shard.Witnesses;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
@@ -34,244 +34,256 @@ import java.util.function.Supplier;
  * <p>A member learns of the new life only after its response has been acted on, so that a crash in
  * between loses no evidence. Incarnations are kept only after every member has stored this life.
  */
-public final class RollbackGuard implements Witnesses {
+public final class RollbackGuard implements RollbackWitnesses {
 
     /** How long this node's replies do not count while a member has yet to respond. */
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     /** The same if the only members that have not responded are disconnected. */
-    static final long ABSENT_TIMEOUT_NANOS = 1_000_000_000L;
+    static final long DISCONNECTED_TIMEOUT_NANOS = 1_000_000_000L;
 
     /** The first pause before a silent member is asked again. */
-    static final Backoff RETRIES = new Backoff(500_000_000L, 60_000_000_000L);
+    static final Backoff RETRY_BACKOFF = new Backoff(500_000_000L, 60_000_000_000L);
 
     /** How often a mark is made while the node writes. It also covers background writes. */
-    static final long MARK_NANOS = 10_000_000_000L;
+    static final long CHECKPOINT_INTERVAL_NANOS = 10_000_000_000L;
 
     /** How long the positions of other members wait in memory before they are saved. */
     static final long POSITION_SAVE_NANOS = 1_000_000_000L;
 
     /** To how many members a mark is sent; all are asked at the next start, so a few suffice. */
-    static final int TOLD_OF_MARKS = 3;
+    static final int CHECKPOINT_FANOUT = 3;
 
     private final Environment environment;
     private final RollbackPort port;
     private final StateStore store;
     private final Supplier<Epoch> epoch;
-    private final long life;
-    private final long identity;
-    private final RunHistory found;
+    private final long runId;
+    private final long fileIdentity;
+    private final RunHistory historyAtStart;
     private final long startedNanos;
-    private final Set<NodeId> gone = new TreeSet<>();
-    private final Set<NodeId> heard = new TreeSet<>();
-    private final Set<NodeId> takingPositions = new TreeSet<>();
-    private final Set<NodeId> informed = new TreeSet<>();
-    private final Set<NodeId> toAnswer = new TreeSet<>();
+    private final Set<NodeId> disconnectedMembers = new TreeSet<>();
+    private final Set<NodeId> respondedMembers = new TreeSet<>();
+    private final Set<NodeId> membersTrackingPositions = new TreeSet<>();
+    private final Set<NodeId> membersStoringThisRun = new TreeSet<>();
+    private final Set<NodeId> membersAwaitingReply = new TreeSet<>();
     private final Map<NodeId, ProcessRun> unsavedPositions = new TreeMap<>();
-    private final List<ProcessRun> unseen = new ArrayList<>();
-    private RunHistory lives;
-    private long marks;
-    private long savedMarks;
-    private long markedPosition;
+    private final List<ProcessRun> lostRuns = new ArrayList<>();
+    private RunHistory history;
+    private long checkpoint;
+    private long savedCheckpoint;
+    private long checkpointPosition;
     private boolean isSaving;
-    private boolean isUnsaved;
-    private boolean isPositionSaveDue;
-    private boolean isBegun;
-    private boolean isCopy;
-    private boolean isForgetting;
-    private boolean hasForgotten;
-    private volatile long order;
+    private boolean needsAnotherSave;
+    private boolean isPositionSaveScheduled;
+    private boolean isRunSaved;
+    private boolean isCopiedDirectory;
+    private boolean isRecordingDataLoss;
+    private boolean isRollbackDetected;
+    private volatile long runOrder;
     private volatile List<NodeId> witnesses = List.of();
-    private volatile List<NodeId> awaited = List.of();
-    private volatile boolean isSettled;
-    private volatile boolean isVouchedFor;
+    private volatile List<NodeId> awaitedMembers = List.of();
+    private volatile boolean isCheckComplete;
+    private volatile boolean isVerifiedByPeer;
 
     /**
      * @param epoch of the ring that this node uses; called from any thread
      */
     public RollbackGuard(
-            RollbackInputs memory,
+            RollbackInputs inputs,
             Environment environment,
             RollbackPort port,
             Supplier<Epoch> epoch) {
         this.environment = environment;
         this.port = port;
-        this.store = memory.store();
+        this.store = inputs.store();
         this.epoch = epoch;
-        this.found = memory.found().endedAt(port.recoveredPosition());
-        this.life = memory.life();
-        this.identity = memory.identity();
-        this.isCopy = memory.isCopy();
+        this.historyAtStart = inputs.history().withFinalPosition(port.recoveredPosition());
+        this.runId = inputs.runId();
+        this.fileIdentity = inputs.fileIdentity();
+        this.isCopiedDirectory = inputs.isCopiedDirectory();
         // The clock orders a life on a new disk after lives that only an absent member remembers.
         // If it was set back, that member can cause one needless repair.
-        this.order = Math.max(found.nextOrder(), environment.wallMillis());
-        this.lives = isCopy ? found : found.in(identity);
-        this.markedPosition = port.position();
+        this.runOrder = Math.max(historyAtStart.nextOrder(), environment.wallMillis());
+        this.history =
+                isCopiedDirectory ? historyAtStart : historyAtStart.withFileIdentity(fileIdentity);
+        this.checkpointPosition = port.position();
         this.startedNanos = environment.nanos();
     }
 
     /** Begins to ask, and records this life in the directory before any member learns of it. */
     public void start() {
         save();
-        askAgain(0);
-        settle();
-        environment.after(ABSENT_TIMEOUT_NANOS, this::settle);
-        environment.after(TIMEOUT_NANOS, this::settle);
-        environment.after(MARK_NANOS, this::markWrites);
+        queryPeriodically(0);
+        updateStatus();
+        environment.schedule(DISCONNECTED_TIMEOUT_NANOS, this::updateStatus);
+        environment.schedule(TIMEOUT_NANOS, this::updateStatus);
+        environment.schedule(CHECKPOINT_INTERVAL_NANOS, this::checkpointPeriodically);
     }
 
     /**
      * Whether enough members have been asked. Until then this node may have lost data without
      * knowing it. From any thread.
      */
-    public boolean isSettled() {
-        return isSettled;
+    public boolean isCheckComplete() {
+        return isCheckComplete;
     }
 
     /**
      * Whether a member, if there is any, has responded, and its response has been acted on. No
      * timeout replaces this. From any thread.
      */
-    public boolean isVouchedFor() {
-        return isVouchedFor;
+    public boolean isVerifiedByPeer() {
+        return isVerifiedByPeer;
     }
 
     /** The members for which a copied directory still waits. From any thread. */
-    public List<NodeId> awaited() {
-        return awaited;
+    public List<NodeId> awaitedMembers() {
+        return awaitedMembers;
     }
 
     /** An operator states that the copied directory is current, so it waits like any other. */
-    public void trust() {
-        if (isCopy) {
-            isCopy = false;
-            lives = lives.in(identity);
+    public void trustCopiedDirectory() {
+        if (isCopiedDirectory) {
+            isCopiedDirectory = false;
+            history = history.withFileIdentity(fileIdentity);
             save();
-            settle();
+            updateStatus();
         }
     }
 
     @Override
-    public List<NodeId> witnesses() {
+    public List<NodeId> connectedWitnesses() {
         return witnesses;
     }
 
     @Override
-    public PositionReport position() {
-        return new PositionReport(epoch.get(), life, port.position(), order);
+    public PositionReport positionReport() {
+        return new PositionReport(epoch.get(), runId, port.position(), runOrder);
     }
 
     /** The member can be told something; perhaps again, since it may have lost its disk. */
-    public void connected(NodeId member) {
-        gone.remove(member);
-        ask(member);
-        settle();
+    public void onConnected(NodeId member) {
+        disconnectedMembers.remove(member);
+        sendWitnessRequest(member);
+        updateStatus();
     }
 
     /** The member may be about to be restored, and may have been this node's only witness. */
-    public void disconnected(NodeId member) {
-        gone.add(member);
+    public void onDisconnected(NodeId member) {
+        disconnectedMembers.add(member);
         if (unsavedPositions.containsKey(member)) {
             save();
         }
         boolean wasWitness = witnesses.contains(member);
-        settle();
-        if (wasWitness && port.position() > markedPosition && !witnesses.isEmpty()) {
-            environment.send(witnesses.getFirst(), position());
+        updateStatus();
+        if (wasWitness && port.position() > checkpointPosition && !witnesses.isEmpty()) {
+            environment.send(witnesses.getFirst(), positionReport());
         }
     }
 
     /**
      * The cluster metadata has changed: the members may be others, and this node may have voted.
      */
-    public void metadataChanged() {
-        mark();
-        settle();
+    public void onMetadataChanged() {
+        takeCheckpoint();
+        updateStatus();
     }
 
-    private void askAgain(int attempts) {
-        List<NodeId> silent = new ArrayList<>(port.others());
-        silent.removeAll(informed);
-        silent.removeAll(gone);
-        silent.forEach(this::ask);
-        environment.after(RETRIES.ceilingNanos(attempts), () -> askAgain(attempts + 1));
+    private void queryPeriodically(int attempts) {
+        List<NodeId> pendingMembers = new ArrayList<>(port.otherMembers());
+        pendingMembers.removeAll(membersStoringThisRun);
+        pendingMembers.removeAll(disconnectedMembers);
+        pendingMembers.forEach(this::sendWitnessRequest);
+        environment.schedule(
+                RETRY_BACKOFF.maxDelayNanos(attempts), () -> queryPeriodically(attempts + 1));
     }
 
     /** Asks what it remembers; then, once that has been acted on, to remember this life. */
-    private void ask(NodeId member) {
-        if (!heard.contains(member)) {
+    private void sendWitnessRequest(NodeId member) {
+        if (!respondedMembers.contains(member)) {
             environment.send(member, new WitnessRequest(epoch.get(), 0, 0, 0, 0));
-        } else if (isBegun && !isForgetting) {
+        } else if (isRunSaved && !isRecordingDataLoss) {
             environment.send(
                     member,
-                    new WitnessRequest(epoch.get(), life, savedMarks, port.position(), order));
+                    new WitnessRequest(
+                            epoch.get(), runId, savedCheckpoint, port.position(), runOrder));
         }
     }
 
     /** A member says what it remembers of this node. */
-    public void received(NodeId from, WitnessReply answer) {
-        if (answer.position() != WitnessReply.NO_POSITIONS) {
-            takingPositions.add(from);
+    public void onMessage(NodeId from, WitnessReply reply) {
+        if (reply.position() != WitnessReply.POSITION_NOT_SUPPORTED) {
+            membersTrackingPositions.add(from);
         }
-        ProcessRun remembered =
+        ProcessRun witnessedRun =
                 new ProcessRun(
-                        answer.life(),
-                        answer.marks(),
-                        Math.max(0, answer.position()),
-                        answer.order());
-        if (remembered.name() == life) {
-            informed.add(from);
-            if (!hasForgotten && informed.containsAll(port.others())) {
+                        reply.runId(),
+                        reply.checkpoint(),
+                        Math.max(0, reply.position()),
+                        reply.runOrder());
+        if (witnessedRun.id() == runId) {
+            membersStoringThisRun.add(from);
+            if (!isRollbackDetected && membersStoringThisRun.containsAll(port.otherMembers())) {
                 port.keepIncarnations();
             }
-        } else if (heard.add(from)) {
-            order = Math.max(order, remembered.order() + 1);
-            if (!found.include(remembered)) {
-                unseen.add(remembered);
-                forget();
+        } else if (respondedMembers.add(from)) {
+            runOrder = Math.max(runOrder, witnessedRun.runOrder() + 1);
+            if (!historyAtStart.isConsistentWith(witnessedRun)) {
+                lostRuns.add(witnessedRun);
+                onRollbackDetected();
             }
-            ask(from);
+            sendWitnessRequest(from);
         }
-        settle();
+        updateStatus();
     }
 
     /** Once in a life: it also covers whatever else the directory turns out to lack. */
-    private void forget() {
-        if (!hasForgotten) {
-            hasForgotten = true;
-            isForgetting = true;
-            port.forgot(() -> {
-                isForgetting = false;
-                isCopy = false;
+    private void onRollbackDetected() {
+        if (!isRollbackDetected) {
+            isRollbackDetected = true;
+            isRecordingDataLoss = true;
+            port.onDataLossDetected(() -> {
+                isRecordingDataLoss = false;
+                isCopiedDirectory = false;
                 save();
-                heard.forEach(this::ask);
-                settle();
+                respondedMembers.forEach(this::sendWitnessRequest);
+                updateStatus();
             });
-        } else if (!isForgetting) {
+        } else if (!isRecordingDataLoss) {
             save();
         }
     }
 
-    private void settle() {
+    private void updateStatus() {
         long waitedNanos = environment.nanos() - startedNanos;
-        List<NodeId> others = port.others();
-        List<NodeId> silent = new ArrayList<>(others);
-        silent.removeAll(heard);
-        silent.removeAll(informed);
-        if (isCopy && !hasForgotten && silent.stream().allMatch(port::isGivenUp)) {
-            trust();
+        List<NodeId> others = port.otherMembers();
+        List<NodeId> pendingMembers = new ArrayList<>(others);
+        pendingMembers.removeAll(respondedMembers);
+        pendingMembers.removeAll(membersStoringThisRun);
+        if (isCopiedDirectory
+                && !isRollbackDetected
+                && pendingMembers.stream().allMatch(port::isRemoved)) {
+            trustCopiedDirectory();
             return;
         }
-        awaited = isCopy && !hasForgotten ? List.copyOf(silent) : List.of();
-        if (waitedNanos >= ABSENT_TIMEOUT_NANOS) {
-            silent.removeAll(gone);
+        awaitedMembers =
+                isCopiedDirectory && !isRollbackDetected ? List.copyOf(pendingMembers) : List.of();
+        if (waitedNanos >= DISCONNECTED_TIMEOUT_NANOS) {
+            pendingMembers.removeAll(disconnectedMembers);
         }
-        isSettled |= !isForgetting && !isCopy && (silent.isEmpty() || waitedNanos >= TIMEOUT_NANOS);
-        isVouchedFor = !isForgetting && (!heard.isEmpty() || others.isEmpty());
+        isCheckComplete |=
+                !isRecordingDataLoss
+                        && !isCopiedDirectory
+                        && (pendingMembers.isEmpty() || waitedNanos >= TIMEOUT_NANOS);
+        isVerifiedByPeer =
+                !isRecordingDataLoss && (!respondedMembers.isEmpty() || others.isEmpty());
         witnesses =
-                isBegun && !isForgetting
+                isRunSaved && !isRecordingDataLoss
                         ? others.stream()
-                                .filter(one -> takingPositions.contains(one) && !gone.contains(one))
+                                .filter(member ->
+                                        membersTrackingPositions.contains(member)
+                                                && !disconnectedMembers.contains(member))
                                 .toList()
                         : List.of();
     }
@@ -281,124 +293,134 @@ public final class RollbackGuard implements Witnesses {
      * served from memory, so that a full disk here keeps no other node from starting. New
      * information is acknowledged once it is on disk.
      */
-    public void received(NodeId from, WitnessRequest request) {
-        if (request.life() == ProcessRun.NONE.name()) {
-            answer(from);
+    public void onMessage(NodeId from, WitnessRequest request) {
+        if (request.runId() == ProcessRun.NONE.id()) {
+            sendWitnessReply(from);
             return;
         }
-        RunHistory before = lives;
-        takePositions();
-        lives =
-                lives.with(
+        RunHistory before = history;
+        mergeReportedPositions();
+        history =
+                history.withPeerRun(
                         from,
                         new ProcessRun(
-                                request.life(),
-                                request.marks(),
+                                request.runId(),
+                                request.checkpoint(),
                                 request.position(),
-                                request.order()));
-        if (isSaving || !lives.equals(before)) {
-            toAnswer.add(from);
+                                request.runOrder()));
+        if (isSaving || !history.equals(before)) {
+            membersAwaitingReply.add(from);
             save();
         } else {
-            answer(from);
+            sendWitnessReply(from);
         }
     }
 
     /** A member reports its position. That happens with most writes, so saves are batched. */
-    public void received(NodeId from, PositionReport report) {
-        if (!isPositionSaveDue) {
-            isPositionSaveDue = true;
-            environment.after(POSITION_SAVE_NANOS, this::savePositions);
+    public void onMessage(NodeId from, PositionReport report) {
+        if (!isPositionSaveScheduled) {
+            isPositionSaveScheduled = true;
+            environment.schedule(POSITION_SAVE_NANOS, this::savePositions);
         }
-        ProcessRun reported = new ProcessRun(report.life(), 0, report.position(), report.order());
+        ProcessRun reported =
+                new ProcessRun(report.runId(), 0, report.position(), report.runOrder());
         unsavedPositions.merge(
                 from,
                 reported,
-                (one, other) ->
-                        one.name() == other.name()
-                                ? one.merged(other)
-                                : one.order() > other.order() ? one : other);
+                (previous, latest) ->
+                        previous.id() == latest.id()
+                                ? previous.merged(latest)
+                                : previous.runOrder() > latest.runOrder() ? previous : latest);
     }
 
     private void savePositions() {
-        isPositionSaveDue = false;
+        isPositionSaveScheduled = false;
         if (!unsavedPositions.isEmpty()) {
             save();
         }
     }
 
-    private void takePositions() {
-        unsavedPositions.forEach((member, reported) -> lives = lives.with(member, reported));
+    private void mergeReportedPositions() {
+        unsavedPositions.forEach(
+                (member, reported) -> history = history.withPeerRun(member, reported));
         unsavedPositions.clear();
     }
 
-    private void answer(NodeId member) {
+    private void sendWitnessReply(NodeId member) {
         ProcessRun reported = unsavedPositions.get(member);
-        ProcessRun last = (reported == null ? lives : lives.with(member, reported)).of(member);
+        ProcessRun latestRun =
+                (reported == null ? history : history.withPeerRun(member, reported))
+                        .latestRunOf(member);
         environment.send(
                 member,
                 new WitnessReply(
-                        epoch.get(), last.name(), last.marks(), last.position(), last.order()));
+                        epoch.get(),
+                        latestRun.id(),
+                        latestRun.checkpoint(),
+                        latestRun.position(),
+                        latestRun.runOrder()));
     }
 
-    private void markWrites() {
-        environment.after(MARK_NANOS, this::markWrites);
-        if (port.position() > markedPosition) {
-            mark();
+    private void checkpointPeriodically() {
+        environment.schedule(CHECKPOINT_INTERVAL_NANOS, this::checkpointPeriodically);
+        if (port.position() > checkpointPosition) {
+            takeCheckpoint();
         }
     }
 
-    private void mark() {
-        marks++;
-        markedPosition = port.position();
-        lives = lives.among(port.others());
+    private void takeCheckpoint() {
+        checkpoint++;
+        checkpointPosition = port.position();
+        history = history.retainMembers(port.otherMembers());
         save();
     }
 
     /** One save at a time; what comes meanwhile goes into the next. */
     private void save() {
-        isUnsaved = isSaving;
+        needsAnotherSave = isSaving;
         if (isSaving) {
             return;
         }
         isSaving = true;
-        takePositions();
-        lives = lives.with(new ProcessRun(life, marks, ProcessRun.OPEN, order));
-        if (hasForgotten && !isForgetting) {
-            unseen.forEach(dealtWith -> lives = lives.with(dealtWith));
-            unseen.clear();
-            lives = lives.since(order).in(identity);
+        mergeReportedPositions();
+        history =
+                history.withLocalRun(
+                        new ProcessRun(runId, checkpoint, ProcessRun.RUNNING_POSITION, runOrder));
+        if (isRollbackDetected && !isRecordingDataLoss) {
+            lostRuns.forEach(lostRun -> history = history.withLocalRun(lostRun));
+            lostRuns.clear();
+            history = history.withMinCheckedOrder(runOrder).withFileIdentity(fileIdentity);
         }
-        List<NodeId> waiting = List.copyOf(toAnswer);
-        toAnswer.clear();
-        long marksSaved = marks;
-        store.save(lives.encode(), () -> saved(waiting, marksSaved));
+        List<NodeId> waitingMembers = List.copyOf(membersAwaitingReply);
+        membersAwaitingReply.clear();
+        long writtenCheckpoint = checkpoint;
+        store.save(history.encode(), () -> onSaved(waitingMembers, writtenCheckpoint));
     }
 
-    private void saved(List<NodeId> waiting, long marksSaved) {
+    private void onSaved(List<NodeId> waitingMembers, long writtenCheckpoint) {
         isSaving = false;
-        waiting.forEach(this::answer);
-        if (!isBegun) {
-            isBegun = true;
-            heard.forEach(this::ask);
-            settle();
+        waitingMembers.forEach(this::sendWitnessReply);
+        if (!isRunSaved) {
+            isRunSaved = true;
+            respondedMembers.forEach(this::sendWitnessRequest);
+            updateStatus();
         }
-        if (marksSaved > savedMarks) {
-            savedMarks = marksSaved;
-            tellOfMarks();
+        if (writtenCheckpoint > savedCheckpoint) {
+            savedCheckpoint = writtenCheckpoint;
+            announceCheckpoint();
         }
-        if (isUnsaved) {
+        if (needsAnotherSave) {
             save();
         }
     }
 
     /** A few of the members that know of this life, chosen at random. */
-    private void tellOfMarks() {
-        List<NodeId> members = new ArrayList<>(informed);
-        members.retainAll(heard);
-        members.removeAll(gone);
-        for (int i = 0; i < TOLD_OF_MARKS && !members.isEmpty(); i++) {
-            ask(members.remove(environment.random().nextInt(members.size())));
+    private void announceCheckpoint() {
+        List<NodeId> members = new ArrayList<>(membersStoringThisRun);
+        members.retainAll(respondedMembers);
+        members.removeAll(disconnectedMembers);
+        for (int i = 0; i < CHECKPOINT_FANOUT && !members.isEmpty(); i++) {
+            sendWitnessRequest(members.remove(environment.random().nextInt(members.size())));
         }
     }
 }

@@ -5,15 +5,15 @@ import coterie.replication.shard.StateStore;
 /**
  * The inputs from which a starting node detects whether its data directory was rolled back.
  *
- * @param life a random id for the run that begins
- * @param found the runs that the directory records
- * @param identity of the directory's files, which changes when they are copied; never 0
+ * @param runId a random id for the run that begins
+ * @param history the runs that the directory records
+ * @param fileIdentity of the directory's files, which changes when they are copied; never 0
  * @param store persists the runs
  */
-public record RollbackInputs(long life, RunHistory found, long identity, StateStore store) {
+public record RollbackInputs(long runId, RunHistory history, long fileIdentity, StateStore store) {
 
     /** Whether the files are not those in which the node last ran. */
-    boolean isCopy() {
-        return found.identity() != 0 && found.identity() != identity;
+    boolean isCopiedDirectory() {
+        return history.fileIdentity() != 0 && history.fileIdentity() != fileIdentity;
     }
 }

@@ -7,10 +7,10 @@ import java.util.List;
 public interface RollbackPort {
 
     /** All members but this node, in the order of their names. */
-    List<NodeId> others();
+    List<NodeId> otherMembers();
 
     /** Whether the member is being removed as dead, and so will never respond. */
-    boolean isGivenUp(NodeId member);
+    boolean isRemoved(NodeId member);
 
     /** The sum of the shards' durable commit numbers. From any thread. */
     long position();
@@ -24,7 +24,7 @@ public interface RollbackPort {
     /**
      * The shards have lost data.
      *
-     * @param durable run on the mailbox once all of them have recorded that
+     * @param onDurable run on the mailbox once all of them have recorded that
      */
-    void forgot(Runnable durable);
+    void onDataLossDetected(Runnable onDurable);
 }

@@ -16,23 +16,24 @@ import java.util.TreeMap;
  * of each other member. Each life has its own progress, because a later life's writes do not
  * replace those of an earlier one.
  *
- * @param own the directory's own lives, {@link #MAX_OWN} at most
- * @param others the other members' lives, {@link #MAX_OTHERS} each, the latest at the end
- * @param since lives of a lower order ended before the directory last discarded its trust in its
- *     own data, so it need not contain their writes
- * @param identity of the directory's files when it was last known to be current, or 0 if unknown
+ * @param localRuns the directory's own lives, {@link #MAX_LOCAL_RUNS} at most
+ * @param peerRuns the other members' lives, {@link #MAX_RUNS_PER_PEER} each, the latest at the end
+ * @param minCheckedOrder lives of a lower order ended before the directory last discarded its trust
+ *     in its own data, so it need not contain their writes
+ * @param fileIdentity of the directory's files when it was last known to be current, or 0 if
+ *     unknown
  */
 public record RunHistory(
-        List<ProcessRun> own,
-        SortedMap<NodeId, List<ProcessRun>> others,
-        long since,
-        long identity) {
+        List<ProcessRun> localRuns,
+        SortedMap<NodeId, List<ProcessRun>> peerRuns,
+        long minCheckedOrder,
+        long fileIdentity) {
 
     /** Older lives are no longer checked. */
-    static final int MAX_OWN = 64;
+    static final int MAX_LOCAL_RUNS = 64;
 
     /** The last one, and the one before it, a message of which may come late. */
-    static final int MAX_OTHERS = 2;
+    static final int MAX_RUNS_PER_PEER = 2;
 
     /** Of a directory that has none. */
     public static final RunHistory NONE =
@@ -41,130 +42,139 @@ public record RunHistory(
     private static final int FORMAT = 2;
 
     /** The identities of real directories are odd. */
-    private static final long COPIED = -2;
+    private static final long COPIED_IDENTITY = -2;
 
     public RunHistory {
-        own = List.copyOf(own);
-        others = Collections.unmodifiableSortedMap(new TreeMap<>(others));
+        localRuns = List.copyOf(localRuns);
+        peerRuns = Collections.unmodifiableSortedMap(new TreeMap<>(peerRuns));
     }
 
     /** The directory contains this much of a life. */
-    RunHistory with(ProcessRun life) {
-        List<ProcessRun> more = with(own, life, MAX_OWN);
-        boolean dropsFirst = !own.isEmpty() && own.getFirst().name() != more.getFirst().name();
-        long checkedSince = dropsFirst ? Math.max(since, own.getFirst().order() + 1) : since;
-        return new RunHistory(more, others, checkedSince, identity);
+    RunHistory withLocalRun(ProcessRun run) {
+        List<ProcessRun> updated = addOrMerge(localRuns, run, MAX_LOCAL_RUNS);
+        boolean evictsOldest =
+                !localRuns.isEmpty() && localRuns.getFirst().id() != updated.getFirst().id();
+        long newMinOrder =
+                evictsOldest
+                        ? Math.max(minCheckedOrder, localRuns.getFirst().runOrder() + 1)
+                        : minCheckedOrder;
+        return new RunHistory(updated, peerRuns, newMinOrder, fileIdentity);
     }
 
     /** With what the member says of itself. */
-    RunHistory with(NodeId member, ProcessRun life) {
-        TreeMap<NodeId, List<ProcessRun>> more = new TreeMap<>(others);
-        more.put(member, with(more.getOrDefault(member, List.of()), life, MAX_OTHERS));
-        return new RunHistory(own, more, since, identity);
+    RunHistory withPeerRun(NodeId member, ProcessRun run) {
+        TreeMap<NodeId, List<ProcessRun>> updated = new TreeMap<>(peerRuns);
+        updated.put(
+                member,
+                addOrMerge(updated.getOrDefault(member, List.of()), run, MAX_RUNS_PER_PEER));
+        return new RunHistory(localRuns, updated, minCheckedOrder, fileIdentity);
     }
 
     /** A known life keeps its place, so that a late message does not make it the latest. */
-    private static List<ProcessRun> with(List<ProcessRun> lives, ProcessRun life, int most) {
-        List<ProcessRun> all = new ArrayList<>(lives);
-        for (int i = 0; i < all.size(); i++) {
-            if (all.get(i).name() == life.name()) {
-                all.set(i, all.get(i).merged(life));
-                return List.copyOf(all);
+    private static List<ProcessRun> addOrMerge(List<ProcessRun> runs, ProcessRun run, int maxRuns) {
+        List<ProcessRun> updated = new ArrayList<>(runs);
+        for (int i = 0; i < updated.size(); i++) {
+            if (updated.get(i).id() == run.id()) {
+                updated.set(i, updated.get(i).merged(run));
+                return List.copyOf(updated);
             }
         }
-        all.add(life);
-        return List.copyOf(all.subList(Math.max(0, all.size() - most), all.size()));
+        updated.add(run);
+        return List.copyOf(updated.subList(Math.max(0, updated.size() - maxRuns), updated.size()));
     }
 
     /** With the position that the storage reached in the last life. */
-    public RunHistory endedAt(long position) {
+    public RunHistory withFinalPosition(long position) {
         return new RunHistory(
-                own.stream()
-                        .map(one -> one.position() == ProcessRun.OPEN ? one.at(position) : one)
+                localRuns.stream()
+                        .map(run ->
+                                run.position() == ProcessRun.RUNNING_POSITION
+                                        ? run.withPosition(position)
+                                        : run)
                         .toList(),
-                others,
-                since,
-                identity);
+                peerRuns,
+                minCheckedOrder,
+                fileIdentity);
     }
 
     /** The directory no longer claims to contain the writes of lives below this order. */
-    RunHistory since(long order) {
-        return new RunHistory(own, others, Math.max(since, order), identity);
+    RunHistory withMinCheckedOrder(long order) {
+        return new RunHistory(localRuns, peerRuns, Math.max(minCheckedOrder, order), fileIdentity);
     }
 
     /** The directory is known to be current with these files. */
-    RunHistory in(long fileIdentity) {
-        return new RunHistory(own, others, since, fileIdentity);
+    RunHistory withFileIdentity(long newIdentity) {
+        return new RunHistory(localRuns, peerRuns, minCheckedOrder, newIdentity);
     }
 
     /** The same in a copied file. It matches no directory until it is known to be current again. */
-    public RunHistory copied() {
-        return identity == 0 ? this : in(COPIED);
+    public RunHistory markedAsCopy() {
+        return fileIdentity == 0 ? this : withFileIdentity(COPIED_IDENTITY);
     }
 
     /** Without former members. */
-    RunHistory among(List<NodeId> members) {
-        TreeMap<NodeId, List<ProcessRun>> left = new TreeMap<>(others);
-        left.keySet().retainAll(members);
-        return new RunHistory(own, left, since, identity);
+    RunHistory retainMembers(List<NodeId> members) {
+        TreeMap<NodeId, List<ProcessRun>> remaining = new TreeMap<>(peerRuns);
+        remaining.keySet().retainAll(members);
+        return new RunHistory(localRuns, remaining, minCheckedOrder, fileIdentity);
     }
 
     /** The last life of the member that is remembered. */
-    public ProcessRun of(NodeId member) {
-        List<ProcessRun> lives = others.getOrDefault(member, List.of());
-        return lives.isEmpty() ? ProcessRun.NONE : lives.getLast();
+    public ProcessRun latestRunOf(NodeId member) {
+        List<ProcessRun> runs = peerRuns.getOrDefault(member, List.of());
+        return runs.isEmpty() ? ProcessRun.NONE : runs.getLast();
     }
 
     /** An order above that of every own life. */
     long nextOrder() {
-        return own.stream()
-                .mapToLong(life -> life.order() + 1)
-                .reduce(Math.max(1, since), Math::max);
+        return localRuns.stream()
+                .mapToLong(run -> run.runOrder() + 1)
+                .reduce(Math.max(1, minCheckedOrder), Math::max);
     }
 
     /**
      * Whether what a member remembers is consistent with this directory. An unknown life is no
      * evidence of a rollback if it is known to be older: the member may be out of date itself.
      */
-    public boolean include(ProcessRun remembered) {
-        return remembered.name() == ProcessRun.NONE.name()
-                || (remembered.order() > 0 && remembered.order() < since)
-                || own.stream()
-                        .anyMatch(life ->
-                                life.name() == remembered.name()
-                                        && life.marks() >= remembered.marks()
-                                        && life.position() >= remembered.position());
+    public boolean isConsistentWith(ProcessRun witnessedRun) {
+        return witnessedRun.id() == ProcessRun.NONE.id()
+                || (witnessedRun.runOrder() > 0 && witnessedRun.runOrder() < minCheckedOrder)
+                || localRuns.stream()
+                        .anyMatch(run ->
+                                run.id() == witnessedRun.id()
+                                        && run.checkpoint() >= witnessedRun.checkpoint()
+                                        && run.position() >= witnessedRun.position());
     }
 
     /** The layout is in {@code storage/FORMATS.md}. Version 0.2.0 ignores the second part. */
     public byte[] encode() {
         Output out = new Output();
         out.u8(FORMAT);
-        put(out, own);
-        out.varint(others.size());
-        others.forEach((member, lives) -> {
+        writeRuns(out, localRuns);
+        out.varint(peerRuns.size());
+        peerRuns.forEach((member, runs) -> {
             out.text(member.value());
-            put(out, lives);
+            writeRuns(out, runs);
         });
-        out.u64(since);
-        out.u64(identity);
-        putPositions(out, own);
-        others.values().forEach(lives -> putPositions(out, lives));
+        out.u64(minCheckedOrder);
+        out.u64(fileIdentity);
+        writePositions(out, localRuns);
+        peerRuns.values().forEach(runs -> writePositions(out, runs));
         return out.toBytes();
     }
 
-    private static void put(Output out, List<ProcessRun> lives) {
-        out.varint(lives.size());
-        for (ProcessRun life : lives) {
-            out.u64(life.name());
-            out.varint(life.marks());
+    private static void writeRuns(Output out, List<ProcessRun> runs) {
+        out.varint(runs.size());
+        for (ProcessRun run : runs) {
+            out.u64(run.id());
+            out.varint(run.checkpoint());
         }
     }
 
-    private static void putPositions(Output out, List<ProcessRun> lives) {
-        for (ProcessRun life : lives) {
-            out.u64(life.position());
-            out.u64(life.order());
+    private static void writePositions(Output out, List<ProcessRun> runs) {
+        for (ProcessRun run : runs) {
+            out.u64(run.position());
+            out.u64(run.runOrder());
         }
     }
 
@@ -175,41 +185,41 @@ public record RunHistory(
         if (format != FORMAT) {
             throw new MalformedException("lives of format " + format + ", not " + FORMAT);
         }
-        List<ProcessRun> own = lives(in, ProcessRun.UNKNOWN);
-        TreeMap<NodeId, List<ProcessRun>> others = new TreeMap<>();
+        List<ProcessRun> localRuns = readRuns(in, ProcessRun.UNKNOWN_POSITION);
+        TreeMap<NodeId, List<ProcessRun>> peerRuns = new TreeMap<>();
         try {
-            for (int left = in.count(Long.BYTES); left > 0; left--) {
-                others.put(new NodeId(in.text()), lives(in, 0));
+            for (int remaining = in.count(Long.BYTES); remaining > 0; remaining--) {
+                peerRuns.put(new NodeId(in.text()), readRuns(in, 0));
             }
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
         if (in.remaining() == 0) {
-            return new RunHistory(own, others, 0, 0);
+            return new RunHistory(localRuns, peerRuns, 0, 0);
         }
-        long since = in.u64();
-        long identity = in.u64();
-        own = withPositions(in, own);
-        for (Map.Entry<NodeId, List<ProcessRun>> member : others.entrySet()) {
-            member.setValue(withPositions(in, member.getValue()));
+        long minCheckedOrder = in.u64();
+        long fileIdentity = in.u64();
+        localRuns = readPositions(in, localRuns);
+        for (Map.Entry<NodeId, List<ProcessRun>> member : peerRuns.entrySet()) {
+            member.setValue(readPositions(in, member.getValue()));
         }
-        return new RunHistory(own, others, since, identity);
+        return new RunHistory(localRuns, peerRuns, minCheckedOrder, fileIdentity);
     }
 
-    private static List<ProcessRun> lives(Input in, long position) throws MalformedException {
-        List<ProcessRun> lives = new ArrayList<>();
-        for (int left = in.count(Long.BYTES + 1); left > 0; left--) {
-            lives.add(new ProcessRun(in.u64(), in.varint(), position, 0));
+    private static List<ProcessRun> readRuns(Input in, long position) throws MalformedException {
+        List<ProcessRun> runs = new ArrayList<>();
+        for (int remaining = in.count(Long.BYTES + 1); remaining > 0; remaining--) {
+            runs.add(new ProcessRun(in.u64(), in.varint(), position, 0));
         }
-        return lives;
+        return runs;
     }
 
-    private static List<ProcessRun> withPositions(Input in, List<ProcessRun> lives)
+    private static List<ProcessRun> readPositions(Input in, List<ProcessRun> runs)
             throws MalformedException {
-        List<ProcessRun> complete = new ArrayList<>();
-        for (ProcessRun life : lives) {
-            complete.add(new ProcessRun(life.name(), life.marks(), in.u64(), in.u64()));
+        List<ProcessRun> runsWithPositions = new ArrayList<>();
+        for (ProcessRun run : runs) {
+            runsWithPositions.add(new ProcessRun(run.id(), run.checkpoint(), in.u64(), in.u64()));
         }
-        return complete;
+        return runsWithPositions;
     }
 }

@@ -21,37 +21,38 @@ import org.jspecify.annotations.Nullable;
 final class DeadlineScope {
 
     /** So many keys are asked at once, since each may bring megabytes. */
-    private static final int MAX_AT_ONCE = 16;
+    private static final int MAX_CONCURRENCY = 16;
 
-    private static final long MILLI = 1_000_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private static final Backoff RETRIES = new Backoff(20 * MILLI, 320 * MILLI);
+    private static final Backoff RETRY_BACKOFF =
+            new Backoff(20 * NANOS_PER_MILLI, 320 * NANOS_PER_MILLI);
 
     /** A step gives up earlier by this share of the time, so that its reason arrives. */
-    private static final int RESPONSE_SHARE = 20;
+    private static final int RESPONSE_MARGIN_DIVISOR = 20;
 
-    private final TransactionEnvironment site;
+    private final TransactionEnvironment context;
     private final long timeoutNanos;
     private final long deadline;
     private final Environment.Timer timer;
-    private Failure hindrance = new Failure.NotReady("timed out between two steps");
+    private Failure timeoutCause = new Failure.NotReady("timed out between two steps");
     private int failures;
     private boolean hasEnded;
 
     /**
-     * @param expired hears what was last in the way, if the time runs out before {@link #end}
+     * @param onTimeout hears what was last in the way, if the time runs out before {@link #end}
      */
-    DeadlineScope(TransactionEnvironment site, long timeoutNanos, Consumer<Failure> expired) {
-        this.site = site;
+    DeadlineScope(TransactionEnvironment context, long timeoutNanos, Consumer<Failure> onTimeout) {
+        this.context = context;
         this.timeoutNanos = timeoutNanos;
-        this.deadline = site.environment().nanos() + timeoutNanos;
+        this.deadline = context.environment().nanos() + timeoutNanos;
         this.timer =
-                site.environment()
-                        .after(
+                context.environment()
+                        .schedule(
                                 timeoutNanos,
                                 () -> {
                                     hasEnded = true;
-                                    expired.accept(hindrance);
+                                    onTimeout.accept(timeoutCause);
                                 });
     }
 
@@ -61,49 +62,53 @@ final class DeadlineScope {
     }
 
     long remainingNanos() {
-        return deadline - site.environment().nanos();
+        return deadline - context.environment().nanos();
     }
 
-    void happened(Event event) {
-        site.events().happened(event);
+    void recordEvent(Event event) {
+        context.events().recordEvent(event);
     }
 
     /** Notes that another transaction holds the key. */
-    void waitsAt(Key key) {
-        hindrance = new Failure.Contended(key);
+    void recordContention(Key key) {
+        timeoutCause = new Failure.Contended(key);
     }
 
     /**
      * Sends a request once, with half of the time at most, so that a proposer that stands still
      * leaves time for another.
      */
-    void ask(
+    void send(
             Key key,
             StrongRequest.Action action,
-            @Nullable FencingToken fence,
+            @Nullable FencingToken fencingToken,
             Consumer<StrongOutcome> listener) {
-        ask(new StrongRequest(key, action, fence, timeoutNanos / 2 + 1), listener);
+        send(new StrongRequest(key, action, fencingToken, timeoutNanos / 2 + 1), listener);
     }
 
     /** Sends a request once, with no more time than the task has left. */
-    void ask(StrongRequest request, Consumer<StrongOutcome> listener) {
-        long left = remainingNanos();
+    void send(StrongRequest request, Consumer<StrongOutcome> listener) {
+        long remainingNanos = remainingNanos();
         // Timers do not count a machine's sleep, after which an id may have been forgotten.
-        if (hasEnded || left <= 0) {
+        if (hasEnded || remainingNanos <= 0) {
             return;
         }
-        long nanos = Math.min(left - left / RESPONSE_SHARE, request.timeoutNanos());
-        site.registers().accept(request.within(nanos), outcome -> heard(outcome, listener));
+        long nanos =
+                Math.min(
+                        remainingNanos - remainingNanos / RESPONSE_MARGIN_DIVISOR,
+                        request.timeoutNanos());
+        context.requestSender()
+                .accept(request.withTimeout(nanos), outcome -> onOutcome(outcome, listener));
     }
 
-    private void heard(StrongOutcome outcome, Consumer<StrongOutcome> listener) {
-        if (outcome instanceof Failure.QuorumNotMet missed && !isCutShort()) {
-            hindrance = missed.withUnknownOutcome();
-        } else if (outcome instanceof Failure failure && hindrance instanceof Failure.NotReady) {
+    private void onOutcome(StrongOutcome outcome, Consumer<StrongOutcome> listener) {
+        if (outcome instanceof Failure.QuorumNotMet quorumNotMet && !isContendedAtDeadline()) {
+            timeoutCause = quorumNotMet.withUnknownOutcome();
+        } else if (outcome instanceof Failure failure && timeoutCause instanceof Failure.NotReady) {
             // These are told in other words, since theirs say that nothing was done.
-            hindrance =
+            timeoutCause =
                     switch (failure) {
-                        case Failure.NotReady why -> why;
+                        case Failure.NotReady notReady -> notReady;
                         case Failure.StorageFull _ ->
                                 new Failure.NotReady("the disks of a key's replicas are full");
                         default -> new Failure.NotReady("a key's proposer is overloaded");
@@ -115,19 +120,19 @@ final class DeadlineScope {
     }
 
     /** The last step of a long wait has too little time to say anything about the replicas. */
-    private boolean isCutShort() {
-        return hindrance instanceof Failure.Contended && remainingNanos() < MILLI;
+    private boolean isContendedAtDeadline() {
+        return timeoutCause instanceof Failure.Contended && remainingNanos() < NANOS_PER_MILLI;
     }
 
     /** Sends a repeatable request until it is answered. */
-    void insist(Key key, StrongRequest.Action action, Consumer<StrongOutcome> listener) {
-        ask(
+    void sendWithRetries(Key key, StrongRequest.Action action, Consumer<StrongOutcome> listener) {
+        send(
                 key,
                 action,
                 null,
                 outcome -> {
                     if (outcome instanceof Failure) {
-                        retry(() -> insist(key, action, listener));
+                        retry(() -> sendWithRetries(key, action, listener));
                     } else {
                         listener.accept(outcome);
                     }
@@ -135,18 +140,18 @@ final class DeadlineScope {
     }
 
     /** Goes on after a failure. */
-    void retry(Runnable next) {
-        pause(RETRIES, failures++, next);
+    void retry(Runnable task) {
+        runAfterBackoff(RETRY_BACKOFF, failures++, task);
     }
 
     /** Goes on after a pause. */
-    void pause(Backoff backoff, int earlier, Runnable next) {
-        Environment environment = site.environment();
-        environment.after(
-                backoff.nanos(earlier, environment.random()),
+    void runAfterBackoff(Backoff backoff, int previousAttempts, Runnable task) {
+        Environment environment = context.environment();
+        environment.schedule(
+                backoff.jitteredDelayNanos(previousAttempts, environment.random()),
                 () -> {
                     if (!hasEnded) {
-                        next.run();
+                        task.run();
                     }
                 });
     }
@@ -157,23 +162,24 @@ final class DeadlineScope {
      * @param items at least one
      * @param step runs its second argument when it is over
      */
-    static <T> void forEach(List<T> items, BiConsumer<T, Runnable> step, Runnable done) {
+    static <T> void forEachConcurrently(
+            List<T> items, BiConsumer<T, Runnable> step, Runnable onDone) {
         Iterator<T> waiting = items.iterator();
-        Runnable over =
+        Runnable onItemDone =
                 new Runnable() {
-                    private int left = items.size();
+                    private int remainingItems = items.size();
 
                     @Override
                     public void run() {
-                        if (--left == 0) {
-                            done.run();
+                        if (--remainingItems == 0) {
+                            onDone.run();
                         } else if (waiting.hasNext()) {
                             step.accept(waiting.next(), this);
                         }
                     }
                 };
-        for (int i = 0; i < MAX_AT_ONCE && waiting.hasNext(); i++) {
-            step.accept(waiting.next(), over);
+        for (int i = 0; i < MAX_CONCURRENCY && waiting.hasNext(); i++) {
+            step.accept(waiting.next(), onItemDone);
         }
     }
 }

@@ -16,59 +16,59 @@ import org.jspecify.annotations.Nullable;
  * Resolves the intents that a request encounters. A reader looks up the transaction's decision, and
  * a writer has the intent removed.
  */
-record IntentResolver(DeadlineScope task) {
+record IntentResolver(DeadlineScope scope) {
 
     /** Tells the key's state at one moment, without an intent. It waits for nobody. */
     void read(Key key, Consumer<Unresolved> listener) {
-        inspect(key, seen -> interpret(key, seen, listener));
+        inspect(key, observed -> resolveForRead(key, observed, listener));
     }
 
     private void inspect(Key key, Consumer<Unresolved> listener) {
-        task.insist(
+        scope.sendWithRetries(
                 key,
                 StrongRequest.Inspect.INSPECT,
                 outcome -> {
-                    if (outcome instanceof Unresolved seen) {
-                        listener.accept(seen);
+                    if (outcome instanceof Unresolved observed) {
+                        listener.accept(observed);
                     } else {
                         // Only a faulty peer says anything else, and it is not to end this shard.
-                        task.retry(() -> inspect(key, listener));
+                        scope.retry(() -> inspect(key, listener));
                     }
                 });
     }
 
     /** The same, where the register was just read. */
-    void interpret(Key key, Unresolved seen, Consumer<Unresolved> listener) {
-        interpret(key, seen, false, listener);
+    void resolveForRead(Key key, Unresolved observed, Consumer<Unresolved> listener) {
+        resolveForRead(key, observed, false, listener);
     }
 
     /**
      * @param awaitsDecision whether to wait like a writer until this intent's attempt has ended
      */
-    void interpret(
-            Key key, Unresolved seen, boolean awaitsDecision, Consumer<Unresolved> listener) {
-        Intent intent = seen.state().intent();
+    void resolveForRead(
+            Key key, Unresolved observed, boolean awaitsDecision, Consumer<Unresolved> listener) {
+        Intent intent = observed.state().intent();
         if (intent == null) {
-            listener.accept(seen);
+            listener.accept(observed);
             return;
         }
-        task.happened(Event.INTENT_MET);
-        Consumer<TransactionRecordKey.@Nullable Stored> onRecord =
+        scope.recordEvent(Event.INTENT_ENCOUNTERED);
+        Consumer<TransactionRecordStore.@Nullable VersionedRecord> onRecord =
                 stored -> {
-                    if (stored == null || !stored.isOf(intent.attempt())) {
-                        confirmVoid(key, intent, listener);
+                    if (stored == null || !stored.coversIntentsOf(intent.attempt())) {
+                        confirmOrphaned(key, intent, listener);
                     } else if (stored.record().isOpen()) {
-                        listener.accept(resolved(seen, false));
+                        listener.accept(withIntentResolved(observed, false));
                     } else {
-                        ended(key, seen, stored.record().isCommitted(), listener);
+                        onAttemptEnded(key, observed, stored.record().isCommitted(), listener);
                     }
                 };
-        TransactionRecordKey record = new TransactionRecordKey(task, intent.id());
+        TransactionRecordStore recordStore = new TransactionRecordStore(scope, intent.id());
         if (awaitsDecision) {
-            task.waitsAt(key);
-            record.awaitEnd(intent.attempt(), onRecord);
+            scope.recordContention(key);
+            recordStore.awaitAttemptEnd(intent.attempt(), onRecord);
         } else {
-            record.read(onRecord);
+            recordStore.read(onRecord);
         }
     }
 
@@ -76,14 +76,14 @@ record IntentResolver(DeadlineScope task) {
      * A record that does not name the try may have been committed and forgotten since the key was
      * read.
      */
-    private void confirmVoid(Key key, Intent intent, Consumer<Unresolved> listener) {
+    private void confirmOrphaned(Key key, Intent intent, Consumer<Unresolved> listener) {
         inspect(
                 key,
-                again -> {
-                    if (again.state().isHeldBy(intent.attempt())) {
-                        ended(key, again, false, listener);
+                reread -> {
+                    if (reread.state().isHeldBy(intent.attempt())) {
+                        onAttemptEnded(key, reread, false, listener);
                     } else {
-                        interpret(key, again, listener);
+                        resolveForRead(key, reread, listener);
                     }
                 });
     }
@@ -91,44 +91,47 @@ record IntentResolver(DeadlineScope task) {
     /**
      * Only a register without an intent can expire, so the intent on an expiring value is removed.
      */
-    private void ended(
-            Key key, Unresolved seen, boolean isCommitted, Consumer<Unresolved> listener) {
-        Unresolved resolved = resolved(seen, isCommitted);
+    private void onAttemptEnded(
+            Key key, Unresolved observed, boolean isCommitted, Consumer<Unresolved> listener) {
+        Unresolved resolved = withIntentResolved(observed, isCommitted);
         if (resolved.state().expiresAtMillis() == Value.NEVER) {
             listener.accept(resolved);
         } else {
-            Version attempt = Objects.requireNonNull(seen.state().intent()).attempt();
-            task.insist(
-                    key, new StrongRequest.Resolve(attempt, isCommitted), _ -> read(key, listener));
+            Version attempt = Objects.requireNonNull(observed.state().intent()).attempt();
+            scope.sendWithRetries(
+                    key,
+                    new StrongRequest.ResolveIntent(attempt, isCommitted),
+                    _ -> read(key, listener));
         }
     }
 
-    private static Unresolved resolved(Unresolved seen, boolean isCommitted) {
-        return new Unresolved(seen.state().resolved(isCommitted), seen.epoch());
+    private static Unresolved withIntentResolved(Unresolved observed, boolean isCommitted) {
+        return new Unresolved(observed.state().withIntentResolved(isCommitted), observed.epoch());
     }
 
     /** Removes the state's intent once its try has ended, or was aborted for taking too long. */
-    void remove(Key key, RegisterState held, Runnable removed) {
-        Intent intent = Objects.requireNonNull(held.intent());
-        task.happened(Event.INTENT_MET);
-        task.waitsAt(key);
-        new TransactionRecordKey(task, intent.id())
-                .awaitEnd(intent.attempt(), stored -> resolve(key, intent, stored, removed));
+    void remove(Key key, RegisterState state, Runnable onRemoved) {
+        Intent intent = Objects.requireNonNull(state.intent());
+        scope.recordEvent(Event.INTENT_ENCOUNTERED);
+        scope.recordContention(key);
+        new TransactionRecordStore(scope, intent.id())
+                .awaitAttemptEnd(
+                        intent.attempt(), stored -> resolve(key, intent, stored, onRemoved));
     }
 
-    /** The same without waiting; {@code taken} runs where its try is still open. */
-    void removeIfEnded(Key key, RegisterState held, Runnable removed, Runnable taken) {
-        Intent intent = Objects.requireNonNull(held.intent());
-        task.happened(Event.INTENT_MET);
-        task.waitsAt(key);
-        new TransactionRecordKey(task, intent.id())
+    /** The same without waiting; {@code onStillOpen} runs where its try is still open. */
+    void removeIfEnded(Key key, RegisterState state, Runnable onRemoved, Runnable onStillOpen) {
+        Intent intent = Objects.requireNonNull(state.intent());
+        scope.recordEvent(Event.INTENT_ENCOUNTERED);
+        scope.recordContention(key);
+        new TransactionRecordStore(scope, intent.id())
                 .read(stored -> {
                     if (stored != null
-                            && stored.isOf(intent.attempt())
+                            && stored.coversIntentsOf(intent.attempt())
                             && stored.record().isOpen()) {
-                        taken.run();
+                        onStillOpen.run();
                     } else {
-                        resolve(key, intent, stored, removed);
+                        resolve(key, intent, stored, onRemoved);
                     }
                 });
     }
@@ -140,19 +143,25 @@ record IntentResolver(DeadlineScope task) {
     private void resolve(
             Key key,
             Intent intent,
-            TransactionRecordKey.@Nullable Stored stored,
-            Runnable removed) {
+            TransactionRecordStore.@Nullable VersionedRecord stored,
+            Runnable onRemoved) {
         boolean isCommitted =
-                stored != null && stored.isOf(intent.attempt()) && stored.record().isCommitted();
-        task.insist(
-                key, new StrongRequest.Resolve(intent.attempt(), isCommitted), _ -> removed.run());
+                stored != null
+                        && stored.coversIntentsOf(intent.attempt())
+                        && stored.record().isCommitted();
+        scope.sendWithRetries(
+                key,
+                new StrongRequest.ResolveIntent(intent.attempt(), isCommitted),
+                _ -> onRemoved.run());
     }
 
     /** Removes all intents of a try that has ended. */
-    void removeAll(TransactionRecord ended, Runnable removed) {
-        StrongRequest.Resolve resolve =
-                new StrongRequest.Resolve(ended.attempt(), ended.isCommitted());
-        DeadlineScope.forEach(
-                ended.keys(), (key, over) -> task.insist(key, resolve, _ -> over.run()), removed);
+    void removeAll(TransactionRecord record, Runnable onRemoved) {
+        StrongRequest.ResolveIntent resolve =
+                new StrongRequest.ResolveIntent(record.attempt(), record.isCommitted());
+        DeadlineScope.forEachConcurrently(
+                record.keys(),
+                (key, onKeyDone) -> scope.sendWithRetries(key, resolve, _ -> onKeyDone.run()),
+                onRemoved);
     }
 }

@@ -26,13 +26,13 @@ final class SnapshotRead {
 
     private static final int MAX_ROUNDS = 3;
 
-    private final DeadlineScope task;
+    private final DeadlineScope scope;
     private final Transactions transactions;
     private final List<Key> keys;
     private final Consumer<SnapshotOutcome> listener;
     private final SortedMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private final Map<Key, Revision> revisions = new HashMap<>();
-    private long bytes;
+    private long valueBytes;
     private @Nullable SnapshotOutcome rejection;
 
     /** A marker that changes with every write to a key. */
@@ -44,85 +44,86 @@ final class SnapshotRead {
      * The revision of a key without a version. A key that was written, deleted and purged looks
      * unwritten, but its replicas then report a higher forgotten ballot or another epoch.
      */
-    private record Blank(Ballot forgotten, Epoch epoch) implements Revision {}
+    private record Unwritten(Ballot evictedUpTo, Epoch epoch) implements Revision {}
 
     SnapshotRead(
-            TransactionEnvironment site,
+            TransactionEnvironment context,
             Transactions transactions,
             List<Key> keys,
             long timeoutNanos,
             Consumer<SnapshotOutcome> listener) {
-        this.task = new DeadlineScope(site, timeoutNanos, this::answer);
+        this.scope = new DeadlineScope(context, timeoutNanos, this::respond);
         this.transactions = transactions;
         this.keys = keys;
         this.listener = listener;
     }
 
     void start() {
-        round(1);
+        readRound(1);
     }
 
-    private void round(int number) {
+    private void readRound(int roundNumber) {
         Map<Key, Revision> before = Map.copyOf(revisions);
         readAll(
-                task,
+                scope,
                 () -> {
                     if (rejection != null || revisions.equals(before)) {
-                        task.end();
-                        answer(outcome());
-                    } else if (number < MAX_ROUNDS) {
-                        round(number + 1);
+                        scope.end();
+                        respond(outcome());
+                    } else if (roundNumber < MAX_ROUNDS) {
+                        readRound(roundNumber + 1);
                     } else {
-                        task.end();
-                        task.happened(Event.SNAPSHOT_HELD_KEYS);
-                        transactions.hold(
+                        scope.end();
+                        scope.recordEvent(Event.SNAPSHOT_LOCKED_KEYS);
+                        transactions.holdKeys(
                                 keys,
-                                Math.max(0, task.remainingNanos()),
+                                Math.max(0, scope.remainingNanos()),
                                 this::readAll,
-                                held ->
-                                        answer(
-                                                held instanceof Failure failure
+                                result ->
+                                        respond(
+                                                result instanceof Failure failure
                                                         ? failure
                                                         : outcome()));
                     }
                 });
     }
 
-    private void readAll(DeadlineScope within, Runnable done) {
+    private void readAll(DeadlineScope readScope, Runnable onDone) {
         dropValues();
-        DeadlineScope.forEach(
+        DeadlineScope.forEachConcurrently(
                 keys,
-                (key, over) -> {
+                (key, onKeyDone) -> {
                     if (rejection != null) {
-                        over.run();
+                        onKeyDone.run();
                     } else {
-                        new IntentResolver(within).read(key, seen -> note(key, seen, over));
+                        new IntentResolver(readScope)
+                                .read(key, observed -> recordRead(key, observed, onKeyDone));
                     }
                 },
-                done);
+                onDone);
     }
 
-    private void note(Key key, StrongOutcome.Unresolved seen, Runnable over) {
-        RegisterState state = seen.state();
+    private void recordRead(Key key, StrongOutcome.Unresolved observed, Runnable onKeyDone) {
+        RegisterState state = observed.state();
         Version version = state.version();
         revisions.put(
                 key,
                 version == null
-                        ? new Blank(state.memory().forgotten(), seen.epoch())
+                        ? new Unwritten(state.recentWrites().evictedUpTo(), observed.epoch())
                         : new Written(version));
         if (StrongOutcome.of(state) instanceof StrongOutcome.Found found && rejection == null) {
-            keep(key, found);
+            addValue(key, found);
         }
-        over.run();
+        onKeyDone.run();
     }
 
-    private void keep(Key key, StrongOutcome.Found found) {
+    private void addValue(Key key, StrongOutcome.Found found) {
         values.put(key, found);
-        bytes += found.content().sizeBytes();
-        boolean hasRoom = transactions.countSnapshotBytes(found.content().sizeBytes());
-        if (bytes > SnapshotOutcome.MAX_BYTES || !hasRoom) {
+        valueBytes += found.content().sizeBytes();
+        boolean isWithinShardLimit = transactions.addSnapshotBytes(found.content().sizeBytes());
+        if (valueBytes > SnapshotOutcome.MAX_BYTES || !isWithinShardLimit) {
             rejection =
-                    bytes > SnapshotOutcome.MAX_BYTES
+                    valueBytes > SnapshotOutcome.MAX_BYTES
                             ? SnapshotOutcome.TooLarge.TOO_LARGE
                             : Failure.Overloaded.OVERLOADED;
             dropValues();
@@ -130,8 +131,8 @@ final class SnapshotRead {
     }
 
     private void dropValues() {
-        boolean _ = transactions.countSnapshotBytes(-bytes);
-        bytes = 0;
+        boolean _ = transactions.addSnapshotBytes(-valueBytes);
+        valueBytes = 0;
         values.clear();
     }
 
@@ -139,7 +140,7 @@ final class SnapshotRead {
         return rejection != null ? rejection : new SnapshotOutcome.Taken(new TreeMap<>(values));
     }
 
-    private void answer(SnapshotOutcome outcome) {
+    private void respond(SnapshotOutcome outcome) {
         dropValues();
         listener.accept(outcome);
     }

@@ -4,7 +4,7 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.Version;
-import coterie.replication.strong.transaction.TransactionRecordKey.Stored;
+import coterie.replication.strong.transaction.TransactionRecordStore.VersionedRecord;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import java.util.HashMap;
@@ -20,39 +20,39 @@ import java.util.function.Predicate;
 public final class TransactionCleanup {
 
     /** After so long without a change, a record or an intent counts as left behind. */
-    public static final long LEFT_MILLIS = 10_000;
+    public static final long ABANDONED_AFTER_MILLIS = 10_000;
 
     private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
     /** So many run at once; a sweep finds the others. */
     private static final int MAX_RUNNING = 1_024;
 
-    private final TransactionEnvironment site;
-    private final Map<Key, Environment.Timer> watched = new HashMap<>();
-    private int running;
+    private final TransactionEnvironment context;
+    private final Map<Key, Environment.Timer> cleanupTimers = new HashMap<>();
+    private int runningCount;
 
-    TransactionCleanup(TransactionEnvironment site) {
-        this.site = site;
+    TransactionCleanup(TransactionEnvironment context) {
+        this.context = context;
     }
 
     /** This node proposes the request. If it writes a record, that is watched until it is clean. */
-    public void proposed(StrongRequest request) {
+    public void onProposed(StrongRequest request) {
         Key key = request.key();
         if (isRecord(key) && request.action() instanceof StrongRequest.Change change) {
-            Environment.Timer before = watched.remove(key);
-            if (before != null) {
-                before.cancel();
+            Environment.Timer previousTimer = cleanupTimers.remove(key);
+            if (previousTimer != null) {
+                previousTimer.cancel();
             }
             if (change.value() instanceof Content content
-                    && !content.contentType().equals(RegisterState.EXPIRING)) {
-                watched.put(
+                    && !content.contentType().equals(RegisterState.PURGEABLE_CONTENT_TYPE)) {
+                cleanupTimers.put(
                         key,
-                        site.environment()
-                                .after(
-                                        LEFT_MILLIS * 1_000_000,
+                        context.environment()
+                                .schedule(
+                                        ABANDONED_AFTER_MILLIS * 1_000_000,
                                         () -> {
-                                            watched.remove(key);
-                                            abandon(key, _ -> true, () -> {});
+                                            cleanupTimers.remove(key);
+                                            abortAndCleanUp(key, _ -> true, () -> {});
                                         }));
             }
         }
@@ -64,76 +64,98 @@ public final class TransactionCleanup {
 
     /** Whether a register holds something of a transaction that is not cleaned up. */
     public static boolean isUnfinished(Key key, RegisterState state) {
-        return state.intent() != null || (isRecord(key) && !state.mayBeForgotten());
+        return state.intent() != null || (isRecord(key) && !state.isPurgeable());
     }
 
-    /** Cleans up such a register; {@code done} runs whether that succeeds or not. */
-    public void sweep(Key key, RegisterState state, Runnable done) {
+    /** Cleans up such a register; {@code onDone} runs whether that succeeds or not. */
+    public void cleanUpRegister(Key key, RegisterState state, Runnable onDone) {
         if (isRecord(key)) {
-            abandon(key, _ -> true, done);
+            abortAndCleanUp(key, _ -> true, onDone);
         } else {
-            run(done, (task, over) -> new IntentResolver(task).remove(key, state, over));
+            runIfBelowLimit(
+                    onDone,
+                    (scope, onFinished) ->
+                            new IntentResolver(scope).remove(key, state, onFinished));
         }
     }
 
     /**
      * Cleans up after the record's try if it is one of these, and aborts it first if it is open.
      */
-    void abandon(Key key, Predicate<Version> tries, Runnable done) {
-        run(done, (task, over) -> abandon(new TransactionRecordKey(task, key), tries, over));
+    void abortAndCleanUp(Key key, Predicate<Version> attemptFilter, Runnable onDone) {
+        runIfBelowLimit(
+                onDone,
+                (scope, onFinished) ->
+                        abortAndCleanUp(
+                                new TransactionRecordStore(scope, key), attemptFilter, onFinished));
     }
 
-    private static void abandon(TransactionRecordKey key, Predicate<Version> tries, Runnable over) {
-        key.read(stored -> {
-            if (stored == null || !tries.test(stored.record().attempt())) {
-                over.run();
+    private static void abortAndCleanUp(
+            TransactionRecordStore recordStore,
+            Predicate<Version> attemptFilter,
+            Runnable onFinished) {
+        recordStore.read(stored -> {
+            if (stored == null || !attemptFilter.test(stored.record().attempt())) {
+                onFinished.run();
             } else if (stored.record().isOpen()) {
-                key.abort(
+                recordStore.abort(
                         stored,
-                        aborted -> finish(key, aborted, over),
-                        () -> abandon(key, stored.record().attempt()::equals, over));
+                        aborted -> cleanUpEndedAttempt(recordStore, aborted, onFinished),
+                        () ->
+                                abortAndCleanUp(
+                                        recordStore,
+                                        stored.record().attempt()::equals,
+                                        onFinished));
             } else {
-                finish(key, stored, over);
+                cleanUpEndedAttempt(recordStore, stored, onFinished);
             }
         });
     }
 
     /** Cleans up after a try that has ended. */
-    void finish(Key key, Stored ended) {
-        run(() -> {}, (task, over) -> finish(new TransactionRecordKey(task, key), ended, over));
+    void cleanUpEndedAttempt(Key key, VersionedRecord stored) {
+        runIfBelowLimit(
+                () -> {},
+                (scope, onFinished) ->
+                        cleanUpEndedAttempt(
+                                new TransactionRecordStore(scope, key), stored, onFinished));
     }
 
-    private static void finish(TransactionRecordKey key, Stored stored, Runnable over) {
+    private static void cleanUpEndedAttempt(
+            TransactionRecordStore recordStore, VersionedRecord stored, Runnable onFinished) {
         if (stored.record().keys().isEmpty()) {
-            over.run();
+            onFinished.run();
             return;
         }
-        TransactionRecord ended = stored.record();
-        new IntentResolver(key.task())
+        TransactionRecord record = stored.record();
+        new IntentResolver(recordStore.scope())
                 .removeAll(
-                        ended,
+                        record,
                         () ->
-                                key.replace(
-                                        stored, ended.cleaned(), _ -> over.run(), _ -> over.run()));
+                                recordStore.replace(
+                                        stored,
+                                        record.withoutKeys(),
+                                        _ -> onFinished.run(),
+                                        _ -> onFinished.run()));
     }
 
-    private void run(Runnable done, BiConsumer<DeadlineScope, Runnable> work) {
-        if (running == MAX_RUNNING) {
-            done.run();
+    private void runIfBelowLimit(Runnable onDone, BiConsumer<DeadlineScope, Runnable> work) {
+        if (runningCount == MAX_RUNNING) {
+            onDone.run();
             return;
         }
-        running++;
-        Runnable ended =
+        runningCount++;
+        Runnable releaseSlot =
                 () -> {
-                    running--;
-                    done.run();
+                    runningCount--;
+                    onDone.run();
                 };
-        DeadlineScope task = new DeadlineScope(site, TIMEOUT_NANOS, _ -> ended.run());
+        DeadlineScope scope = new DeadlineScope(context, TIMEOUT_NANOS, _ -> releaseSlot.run());
         work.accept(
-                task,
+                scope,
                 () -> {
-                    task.end();
-                    ended.run();
+                    scope.end();
+                    releaseSlot.run();
                 });
     }
 }

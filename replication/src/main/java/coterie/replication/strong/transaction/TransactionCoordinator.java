@@ -10,7 +10,7 @@ import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.shard.Event;
 import coterie.replication.strong.register.Intent;
 import coterie.replication.strong.register.Version;
-import coterie.replication.strong.transaction.TransactionRecordKey.Stored;
+import coterie.replication.strong.transaction.TransactionRecordStore.VersionedRecord;
 import coterie.ring.Key;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -35,131 +35,149 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionCoordinator {
 
-    private final DeadlineScope task;
+    private final DeadlineScope scope;
     private final TransactionCleanup cleanup;
-    private final Supplier<Version> versions;
+    private final Supplier<Version> versionGenerator;
     private final TransactionRequest request;
-    private final BiConsumer<DeadlineScope, Runnable> whileHeld;
+    private final BiConsumer<DeadlineScope, Runnable> onAllKeysHeld;
     private final Consumer<TransactionOutcome> listener;
-    private final TransactionRecordKey recordKey;
+    private final TransactionRecordStore recordStore;
     private final IntentResolver intents;
-    private final long digest;
-    private final Set<Version> ownTries = new HashSet<>();
-    private boolean hasOpened;
-    private boolean waitsInOrder;
+    private final long requestDigest;
+    private final Set<Version> ownAttempts = new HashSet<>();
+    private boolean hasOpenedAttempt;
+    private boolean acquiresInOrder;
     private boolean mayBeDecided;
 
     /**
-     * @param versions names each try
-     * @param whileHeld runs once a try holds all keys, and lets it commit by its second argument
+     * @param versionGenerator names each try
+     * @param onAllKeysHeld runs once a try holds all keys, and lets it commit by its second
+     *     argument
      */
     TransactionCoordinator(
-            TransactionEnvironment site,
+            TransactionEnvironment context,
             TransactionCleanup cleanup,
-            Supplier<Version> versions,
+            Supplier<Version> versionGenerator,
             TransactionRequest request,
-            BiConsumer<DeadlineScope, Runnable> whileHeld,
+            BiConsumer<DeadlineScope, Runnable> onAllKeysHeld,
             Consumer<TransactionOutcome> listener) {
-        this.task = new DeadlineScope(site, request.timeoutNanos(), this::giveUp);
+        this.scope = new DeadlineScope(context, request.timeoutNanos(), this::giveUp);
         this.cleanup = cleanup;
-        this.versions = versions;
+        this.versionGenerator = versionGenerator;
         this.request = request;
-        this.whileHeld = whileHeld;
+        this.onAllKeysHeld = onAllKeysHeld;
         this.listener = listener;
-        this.recordKey = new TransactionRecordKey(task, request.id());
-        this.intents = new IntentResolver(task);
-        this.waitsInOrder = request.parts().size() == 1;
-        this.digest = TransactionRecord.digestOf(request);
+        this.recordStore = new TransactionRecordStore(scope, request.id());
+        this.intents = new IntentResolver(scope);
+        this.acquiresInOrder = request.parts().size() == 1;
+        this.requestDigest = TransactionRecord.digestOf(request);
     }
 
     /** Most ids are new, so the record is read only if it turns out to be there. */
     void start() {
-        open(null);
+        openAttempt(null);
     }
 
-    private void open(@Nullable Stored before) {
-        Version attempt = versions.get();
-        ownTries.add(attempt);
+    private void openAttempt(@Nullable VersionedRecord previous) {
+        Version attempt = versionGenerator.get();
+        ownAttempts.add(attempt);
         List<Key> keys = request.parts().stream().map(Part::key).toList();
-        recordKey.replace(
-                before,
-                new TransactionRecord(digest, attempt, TransactionRecord.Undecided.OPEN, keys),
-                open -> {
-                    if (before == null || before.record().keys().isEmpty()) {
-                        holdAll(open);
+        recordStore.replace(
+                previous,
+                new TransactionRecord(
+                        requestDigest, attempt, TransactionRecord.Undecided.OPEN, keys),
+                openRecord -> {
+                    if (previous == null || previous.record().keys().isEmpty()) {
+                        acquireAll(openRecord);
                     } else {
-                        intents.removeAll(before.record(), () -> holdAll(open));
+                        intents.removeAll(previous.record(), () -> acquireAll(openRecord));
                     }
                 },
-                this::lookAgain);
+                this::rereadRecord);
     }
 
-    private void holdAll(Stored open) {
-        SortedMap<Key, StrongOutcome> missed = new TreeMap<>();
-        if (hasOpened) {
-            task.happened(Event.TRANSACTION_TRIED_AGAIN);
+    private void acquireAll(VersionedRecord openRecord) {
+        SortedMap<Key, StrongOutcome> failures = new TreeMap<>();
+        if (hasOpenedAttempt) {
+            scope.recordEvent(Event.TRANSACTION_RETRIED);
         }
-        hasOpened = true;
-        if (waitsInOrder) {
-            holdInOrder(open, request.parts().iterator(), missed);
+        hasOpenedAttempt = true;
+        if (acquiresInOrder) {
+            acquireInOrder(openRecord, request.parts().iterator(), failures);
         } else {
-            DeadlineScope.forEach(
+            DeadlineScope.forEachConcurrently(
                     request.parts(),
-                    (part, over) -> hold(open, part, missed, over),
-                    () -> conclude(open, missed));
+                    (part, onDone) -> acquire(openRecord, part, failures, onDone),
+                    () -> decideOrRetry(openRecord, failures));
         }
     }
 
-    private void holdInOrder(
-            Stored open, Iterator<Part> parts, SortedMap<Key, StrongOutcome> missed) {
-        if (parts.hasNext() && missed.isEmpty()) {
-            hold(open, parts.next(), missed, () -> holdInOrder(open, parts, missed));
+    private void acquireInOrder(
+            VersionedRecord openRecord,
+            Iterator<Part> parts,
+            SortedMap<Key, StrongOutcome> failures) {
+        if (parts.hasNext() && failures.isEmpty()) {
+            acquire(
+                    openRecord,
+                    parts.next(),
+                    failures,
+                    () -> acquireInOrder(openRecord, parts, failures));
         } else {
-            conclude(open, missed);
+            decideOrRetry(openRecord, failures);
         }
     }
 
-    /** Puts the intent on a key, or notes in {@code missed} why it is not known to be there. */
-    private void hold(Stored open, Part part, Map<Key, StrongOutcome> missed, Runnable over) {
+    /** Puts the intent on a key, or notes in {@code failures} why it is not known to be there. */
+    private void acquire(
+            VersionedRecord openRecord,
+            Part part,
+            Map<Key, StrongOutcome> failures,
+            Runnable onDone) {
         Key key = part.key();
-        Intent intent = new Intent(request.id(), open.record().attempt(), part.next());
-        Runnable again = () -> hold(open, part, missed, over);
-        task.ask(
+        Intent intent = new Intent(request.id(), openRecord.record().attempt(), part.newValue());
+        Runnable retry = () -> acquire(openRecord, part, failures, onDone);
+        scope.send(
                 key,
-                new StrongRequest.Intend(intent, part.condition(), waitsInOrder),
-                request.fence(),
+                new StrongRequest.PlaceIntent(intent, part.condition(), acquiresInOrder),
+                request.fencingToken(),
                 outcome -> {
-                    Runnable miss =
+                    Runnable recordFailure =
                             () -> {
-                                missed.put(key, outcome);
-                                over.run();
+                                failures.put(key, outcome);
+                                onDone.run();
                             };
                     switch (outcome) {
-                        case StrongOutcome.Changed _ -> over.run();
-                        case Unresolved seen when !waitsInOrder ->
-                                intents.removeIfEnded(key, seen.state(), again, miss);
-                        case Unresolved seen -> intents.remove(key, seen.state(), again);
-                        case StrongOutcome _ -> miss.run();
+                        case StrongOutcome.Changed _ -> onDone.run();
+                        case Unresolved unresolved when !acquiresInOrder ->
+                                intents.removeIfEnded(
+                                        key, unresolved.state(), retry, recordFailure);
+                        case Unresolved unresolved ->
+                                intents.remove(key, unresolved.state(), retry);
+                        case StrongOutcome _ -> recordFailure.run();
                     }
                 });
     }
 
-    private void conclude(Stored open, SortedMap<Key, StrongOutcome> missed) {
-        for (Map.Entry<Key, StrongOutcome> one : missed.entrySet()) {
-            if (one.getValue() instanceof StrongOutcome.Rejection why) {
-                decide(open, new TransactionOutcome.Refused(one.getKey(), why));
+    private void decideOrRetry(VersionedRecord openRecord, SortedMap<Key, StrongOutcome> failures) {
+        for (Map.Entry<Key, StrongOutcome> entry : failures.entrySet()) {
+            if (entry.getValue() instanceof StrongOutcome.Rejection reason) {
+                decide(openRecord, new TransactionOutcome.Rejected(entry.getKey(), reason));
                 return;
             }
         }
-        if (missed.isEmpty()) {
-            whileHeld.accept(
-                    task,
-                    () -> decide(open, new TransactionOutcome.Committed(open.record().attempt())));
-        } else if (missed.firstEntry().getValue() instanceof Failure failure) {
-            task.retry(() -> lookAgain(failure));
+        if (failures.isEmpty()) {
+            onAllKeysHeld.accept(
+                    scope,
+                    () ->
+                            decide(
+                                    openRecord,
+                                    new TransactionOutcome.Committed(
+                                            openRecord.record().attempt())));
+        } else if (failures.firstEntry().getValue() instanceof Failure failure) {
+            scope.retry(() -> rereadRecord(failure));
         } else {
-            waitsInOrder = true;
-            open(open);
+            acquiresInOrder = true;
+            openAttempt(openRecord);
         }
     }
 
@@ -167,53 +185,53 @@ final class TransactionCoordinator {
      * A rejection is recorded like a commit, since another try of the id may be in progress
      * elsewhere.
      */
-    private void decide(Stored open, TransactionOutcome outcome) {
+    private void decide(VersionedRecord openRecord, TransactionOutcome outcome) {
         mayBeDecided = true;
-        recordKey.replace(
-                open,
-                open.record().with(new TransactionRecord.Decided(outcome)),
+        recordStore.replace(
+                openRecord,
+                openRecord.record().withStatus(new TransactionRecord.Decided(outcome)),
                 this::continueFrom,
-                this::lookAgain);
+                this::rereadRecord);
     }
 
-    private void lookAgain(StrongOutcome why) {
-        if (why instanceof Failure.StorageFull full && !mayBeDecided) {
+    private void rereadRecord(StrongOutcome reason) {
+        if (reason instanceof Failure.StorageFull full && !mayBeDecided) {
             giveUp(full);
         } else {
-            recordKey.read(this::continueFrom);
+            recordStore.read(this::continueFrom);
         }
     }
 
-    private void continueFrom(@Nullable Stored stored) {
+    private void continueFrom(@Nullable VersionedRecord stored) {
         if (stored == null) {
-            open(null);
+            openAttempt(null);
             return;
         }
         TransactionRecord record = stored.record();
-        if (record.digest() != digest) {
-            answer(StrongOutcome.IdInUse.ID_IN_USE);
+        if (record.digest() != requestDigest) {
+            respond(StrongOutcome.IdInUse.ID_IN_USE);
         } else if (record.status()
                 instanceof TransactionRecord.Decided(TransactionOutcome outcome)) {
             // The clean-up leaves first, so that the client's next request seldom meets an intent.
-            cleanup.finish(recordKey.key(), stored);
-            answer(outcome);
-        } else if (record.isOpen() && hasOpened && !ownTries.contains(record.attempt())) {
+            cleanup.cleanUpEndedAttempt(recordStore.key(), stored);
+            respond(outcome);
+        } else if (record.isOpen() && hasOpenedAttempt && !ownAttempts.contains(record.attempt())) {
             // The client has tried again elsewhere, and two who displace each other never finish.
-            task.waitsAt(request.parts().getFirst().key());
-            recordKey.awaitEnd(record.attempt(), this::continueFrom);
+            scope.recordContention(request.parts().getFirst().key());
+            recordStore.awaitAttemptEnd(record.attempt(), this::continueFrom);
         } else {
-            open(stored);
+            openAttempt(stored);
         }
     }
 
     /** Ends without an outcome, and frees the keys so that nobody has to wait for them. */
     private void giveUp(Failure failure) {
-        cleanup.abandon(recordKey.key(), ownTries::contains, () -> {});
-        answer(failure);
+        cleanup.abortAndCleanUp(recordStore.key(), ownAttempts::contains, () -> {});
+        respond(failure);
     }
 
-    private void answer(TransactionOutcome outcome) {
-        task.end();
+    private void respond(TransactionOutcome outcome) {
+        scope.end();
         listener.accept(outcome);
     }
 }

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 /**
  * The dependencies of transactions. All are used on one thread.
  *
- * @param registers sends a request to any strong key's register, and responds in a later task
+ * @param requestSender sends a request to any strong key's register, and responds in a later task
  */
 public record TransactionEnvironment(
         Environment environment,
         EventListener events,
-        BiConsumer<StrongRequest, Consumer<StrongOutcome>> registers) {}
+        BiConsumer<StrongRequest, Consumer<StrongOutcome>> requestSender) {}

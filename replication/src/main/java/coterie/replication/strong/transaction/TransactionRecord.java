@@ -34,12 +34,12 @@ import java.util.List;
  */
 public record TransactionRecord(long digest, Version attempt, Status status, List<Key> keys) {
 
-    static final String BUCKET = Key.OWN_BUCKET + "transactions";
+    static final String BUCKET = Key.INTERNAL_BUCKET_PREFIX + "transactions";
 
     private static final int OPEN = 0;
     private static final int ABORTED = 1;
     private static final int COMMITTED = 2;
-    private static final int REFUSED = 3;
+    private static final int REJECTED = 3;
 
     /** The status of the attempt. */
     sealed interface Status {}
@@ -62,30 +62,32 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
     static long digestOf(TransactionRequest request) {
         Output out = new Output();
         for (TransactionRequest.Part part : request.parts()) {
-            Value next = part.next();
+            Value newValue = part.newValue();
             encode(out, part.key());
             StrongCodec.encode(out, part.condition());
             if (part.expiryAsSent().isEmpty()) {
-                out.u8(next == null ? 0 : 1);
+                out.u8(newValue == null ? 0 : 1);
             } else {
                 out.u8(2);
                 out.text(part.expiryAsSent());
             }
-            if (next != null) {
+            if (newValue != null) {
                 VersionCodec.encode(
                         out,
-                        next instanceof Content content ? content.expiringAt(Value.NEVER) : next);
+                        newValue instanceof Content content
+                                ? content.expiringAt(Value.NEVER)
+                                : newValue);
             }
         }
         return RequestId.hash(request.id(), out.toBytes()).getLong();
     }
 
-    TransactionRecord with(Status next) {
-        return new TransactionRecord(digest, attempt, next, keys);
+    TransactionRecord withStatus(Status newStatus) {
+        return new TransactionRecord(digest, attempt, newStatus, keys);
     }
 
     /** The same, once no key has its intent. */
-    TransactionRecord cleaned() {
+    TransactionRecord withoutKeys() {
         return new TransactionRecord(digest, attempt, status, List.of());
     }
 
@@ -103,16 +105,17 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
         RegisterCodec.encode(out, attempt);
         switch (status) {
             case Undecided _ -> out.u8(isOpen() ? OPEN : ABORTED);
-            case Decided(TransactionOutcome.Refused rejected) -> {
-                out.u8(REFUSED);
+            case Decided(TransactionOutcome.Rejected rejected) -> {
+                out.u8(REJECTED);
                 encode(out, rejected.key());
-                StrongCodec.encode(out, rejected.why());
+                StrongCodec.encode(out, rejected.reason());
             }
             case Decided _ -> out.u8(COMMITTED);
         }
         out.varint(keys.size());
         keys.forEach(key -> encode(out, key));
-        return new Content(keys.isEmpty() ? RegisterState.EXPIRING : "", out.toBytes());
+        return new Content(
+                keys.isEmpty() ? RegisterState.PURGEABLE_CONTENT_TYPE : "", out.toBytes());
     }
 
     private static void encode(Output out, Key key) {
@@ -128,7 +131,7 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
             Version attempt = RegisterCodec.decodeVersion(in);
             Status status = decodeStatus(in, attempt);
             List<Key> keys = new ArrayList<>();
-            for (int left = in.count(1); left > 0; left--) {
+            for (int remaining = in.count(1); remaining > 0; remaining--) {
                 keys.add(decodeKey(in));
             }
             return new TransactionRecord(digest, attempt, status, keys);
@@ -143,10 +146,10 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
             case OPEN -> Undecided.OPEN;
             case ABORTED -> Undecided.ABORTED;
             case COMMITTED -> new Decided(new TransactionOutcome.Committed(attempt));
-            case REFUSED -> {
+            case REJECTED -> {
                 Key key = decodeKey(in);
-                if (StrongCodec.decodeOutcome(in) instanceof StrongOutcome.Rejection why) {
-                    yield new Decided(new TransactionOutcome.Refused(key, why));
+                if (StrongCodec.decodeOutcome(in) instanceof StrongOutcome.Rejection reason) {
+                    yield new Decided(new TransactionOutcome.Rejected(key, reason));
                 }
                 throw new MalformedException("a refusal without a reason");
             }

@@ -28,22 +28,22 @@ public final class Transactions {
      */
     private static final long MAX_SNAPSHOT_BYTES = 2L * SnapshotOutcome.MAX_BYTES;
 
-    private final TransactionEnvironment site;
-    private final Supplier<Version> versions;
+    private final TransactionEnvironment context;
+    private final Supplier<Version> versionGenerator;
     private final TransactionCleanup cleanup;
     private long snapshotBytes;
 
     /**
-     * @param versions gives none twice, and none that a write has
+     * @param versionGenerator gives none twice, and none that a write has
      */
-    public Transactions(TransactionEnvironment site, Supplier<Version> versions) {
-        this.site = site;
-        this.versions = versions;
-        this.cleanup = new TransactionCleanup(site);
+    public Transactions(TransactionEnvironment context, Supplier<Version> versionGenerator) {
+        this.context = context;
+        this.versionGenerator = versionGenerator;
+        this.cleanup = new TransactionCleanup(context);
     }
 
     /** The key under which the id's record stands. */
-    public static Key recordOf(String id) {
+    public static Key recordKeyOf(String id) {
         return TransactionRecord.keyOf(id);
     }
 
@@ -55,21 +55,21 @@ public final class Transactions {
     /** Carries out a transaction, or tells the outcome that its id has. */
     public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
         new TransactionCoordinator(
-                        site,
+                        context,
                         cleanup,
-                        versions,
+                        versionGenerator,
                         request,
                         (_, commit) -> commit.run(),
-                        listener.andThen(this::count))
+                        listener.andThen(this::recordOutcome))
                 .start();
     }
 
-    private void count(TransactionOutcome outcome) {
-        site.events()
-                .happened(
+    private void recordOutcome(TransactionOutcome outcome) {
+        context.events()
+                .recordEvent(
                         switch (outcome) {
                             case TransactionOutcome.Committed _ -> Event.TRANSACTION_COMMITTED;
-                            case TransactionOutcome.Refused _, StrongOutcome.IdInUse _ ->
+                            case TransactionOutcome.Rejected _, StrongOutcome.IdInUse _ ->
                                     Event.TRANSACTION_REFUSED;
                             case Failure _ -> Event.TRANSACTION_UNDECIDED;
                         });
@@ -77,47 +77,51 @@ public final class Transactions {
 
     /** Reads the keys at one moment. */
     public void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
-        new SnapshotRead(site, this, keys, timeoutNanos, listener).start();
+        new SnapshotRead(context, this, keys, timeoutNanos, listener).start();
     }
 
     /** Counts more or fewer bytes as held by snapshots; false where they are too many then. */
-    boolean countSnapshotBytes(long more) {
-        snapshotBytes += more;
+    boolean addSnapshotBytes(long deltaBytes) {
+        snapshotBytes += deltaBytes;
         return snapshotBytes <= MAX_SNAPSHOT_BYTES;
     }
 
     /** Holds the keys for a moment, under an id that no client can name. */
-    void hold(
+    void holdKeys(
             List<Key> keys,
             long timeoutNanos,
-            BiConsumer<DeadlineScope, Runnable> whileHeld,
+            BiConsumer<DeadlineScope, Runnable> onAllKeysHeld,
             Consumer<TransactionOutcome> listener) {
         List<Part> parts =
                 keys.stream().map(key -> new Part(key, Condition.Always.ALWAYS, null)).toList();
         TransactionRequest request =
-                new TransactionRequest("snapshot " + versions.get(), parts, null, timeoutNanos);
-        new TransactionCoordinator(site, cleanup, versions, request, whileHeld, listener).start();
+                new TransactionRequest(
+                        "snapshot " + versionGenerator.get(), parts, null, timeoutNanos);
+        new TransactionCoordinator(
+                        context, cleanup, versionGenerator, request, onAllKeysHeld, listener)
+                .start();
     }
 
     /**
      * Goes on with a client's request to one key, at which an intent was seen. A read with a token
      * waits like a write, or a transaction with a lower token could commit behind it.
      */
-    public void resume(StrongRequest request, Unresolved seen, Consumer<StrongOutcome> listener) {
-        DeadlineScope task = new DeadlineScope(site, request.timeoutNanos(), listener::accept);
-        Consumer<StrongOutcome> answer =
+    public void resumeBlockedRequest(
+            StrongRequest request, Unresolved unresolved, Consumer<StrongOutcome> listener) {
+        DeadlineScope scope = new DeadlineScope(context, request.timeoutNanos(), listener::accept);
+        Consumer<StrongOutcome> onOutcome =
                 outcome -> {
-                    task.end();
+                    scope.end();
                     listener.accept(outcome);
                 };
-        if (request.isRead() && request.fence() == null) {
-            new IntentResolver(task)
-                    .interpret(
+        if (request.isRead() && request.fencingToken() == null) {
+            new IntentResolver(scope)
+                    .resolveForRead(
                             request.key(),
-                            seen,
-                            now -> answer.accept(StrongOutcome.of(now.state())));
+                            unresolved,
+                            resolved -> onOutcome.accept(StrongOutcome.of(resolved.state())));
         } else {
-            proceed(task, request, seen, answer);
+            retryUntilUnblocked(scope, request, unresolved, onOutcome);
         }
     }
 
@@ -125,32 +129,39 @@ public final class Transactions {
      * Reads a key once the attempt whose intent was seen has ended. A commit changes only the
      * record, so a change feed that passed an open intent would miss it until the intent's removal.
      */
-    public void readDecided(StrongRequest read, Unresolved seen, Consumer<StrongOutcome> listener) {
-        DeadlineScope task = new DeadlineScope(site, read.timeoutNanos(), listener::accept);
-        new IntentResolver(task)
-                .interpret(
+    public void readAfterDecision(
+            StrongRequest read, Unresolved unresolved, Consumer<StrongOutcome> listener) {
+        DeadlineScope scope = new DeadlineScope(context, read.timeoutNanos(), listener::accept);
+        new IntentResolver(scope)
+                .resolveForRead(
                         read.key(),
-                        seen,
+                        unresolved,
                         true,
-                        now -> {
-                            task.end();
-                            listener.accept(StrongOutcome.of(now.state()));
+                        resolved -> {
+                            scope.end();
+                            listener.accept(StrongOutcome.of(resolved.state()));
                         });
     }
 
-    private static void proceed(
-            DeadlineScope task,
+    private static void retryUntilUnblocked(
+            DeadlineScope scope,
             StrongRequest request,
             StrongOutcome outcome,
-            Consumer<StrongOutcome> answer) {
-        Runnable again = () -> task.ask(request, next -> proceed(task, request, next, answer));
+            Consumer<StrongOutcome> onOutcome) {
+        Runnable resend =
+                () ->
+                        scope.send(
+                                request,
+                                nextOutcome ->
+                                        retryUntilUnblocked(
+                                                scope, request, nextOutcome, onOutcome));
         switch (outcome) {
-            case Unresolved seen ->
-                    new IntentResolver(task).remove(request.key(), seen.state(), again);
+            case Unresolved unresolved ->
+                    new IntentResolver(scope).remove(request.key(), unresolved.state(), resend);
             // An earlier sending may be with another proposer, so "nothing was done" could be
             // wrong.
-            case Failure _ when request.isRepeatable() -> task.retry(again);
-            case StrongOutcome ended -> answer.accept(ended);
+            case Failure _ when request.isIdempotent() -> scope.retry(resend);
+            case StrongOutcome finalOutcome -> onOutcome.accept(finalOutcome);
         }
     }
 }

@@ -48,29 +48,29 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         }
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
         public void encode(Output out) {
             out.u8(shard);
-            ChangeCodec.put(out, scan.filter());
+            ChangeCodec.encode(out, scan.filter());
             out.u64(scan.feedId());
             out.u16(scan.maxRows());
             ChangePosition after = scan.after();
             out.u8(after == null ? 0 : 1);
             if (after != null) {
-                ChangeCodec.put(out, after);
+                ChangeCodec.encode(out, after);
             }
         }
 
         static Changes decode(long id, Epoch epoch, Input in) throws MalformedException {
             int shard = in.u8();
-            ChangeFilter filter = ChangeCodec.filter(in);
+            ChangeFilter filter = ChangeCodec.decodeFilter(in);
             long feedId = in.u64();
-            int maxRows = MessageFields.atMost(ChangeScan.MAX_ROWS, in.u16(), "rows");
-            ChangePosition after = in.u8() == 0 ? null : ChangeCodec.position(in);
+            int maxRows = MessageFields.requireAtMost(ChangeScan.MAX_ROWS, in.u16(), "rows");
+            ChangePosition after = in.u8() == 0 ? null : ChangeCodec.decodePosition(in);
             return new Changes(id, epoch, shard, new ChangeScan(filter, feedId, after, maxRows));
         }
     }
@@ -78,8 +78,7 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
     /**
      * Gets a reply only if the index has rows beyond the position, or may get some in this time.
      */
-    record AwaitChanges(Changes changes, int waitMillis)
-            implements FeedPeerRequest<PeerReply.Present> {
+    record AwaitChanges(Changes changes, int waitMillis) implements FeedPeerRequest<PeerReply.Ack> {
         static final int KIND = 0x31;
 
         @Override
@@ -88,8 +87,8 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         }
 
         @Override
-        public Class<PeerReply.Present> replyType() {
-            return PeerReply.Present.class;
+        public Class<PeerReply.Ack> replyType() {
+            return PeerReply.Ack.class;
         }
 
         @Override
@@ -116,7 +115,7 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
 
     /** Asks a shard for the stamps of the rows that a consumer has passed there. */
     record Stamps(long id, Epoch epoch, int shard, StampScan scan)
-            implements FeedPeerRequest<PeerReply.Stamped> {
+            implements FeedPeerRequest<PeerReply.StampsReply> {
         static final int KIND = 0x32;
 
         @Override
@@ -125,8 +124,8 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         }
 
         @Override
-        public Class<PeerReply.Stamped> replyType() {
-            return PeerReply.Stamped.class;
+        public Class<PeerReply.StampsReply> replyType() {
+            return PeerReply.StampsReply.class;
         }
 
         @Override
@@ -135,15 +134,15 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         }
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
         public void encode(Output out) {
             out.u8(shard);
-            out.u8(scan.ofCells() ? 1 : 0);
-            ChangeCodec.put(out, scan.upTo());
+            out.u8(scan.forRegisters() ? 1 : 0);
+            ChangeCodec.encode(out, scan.upTo());
             out.varint(scan.keys().size());
             scan.keys().forEach(key -> MessageFields.putKey(out, key));
         }
@@ -151,11 +150,12 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         static Stamps decode(long id, Epoch epoch, Input in) throws MalformedException {
             int shard = in.u8();
             StampScan scan =
-                    new StampScan(in.u8() != 0, ChangeCodec.position(in), new ArrayList<>());
-            for (int left = MessageFields.atMost(StampScan.MAX_KEYS, in.count(1), "keys");
-                    left > 0;
-                    left--) {
-                scan.keys().add(MessageFields.key(in));
+                    new StampScan(in.u8() != 0, ChangeCodec.decodePosition(in), new ArrayList<>());
+            for (int remaining =
+                            MessageFields.requireAtMost(StampScan.MAX_KEYS, in.count(1), "keys");
+                    remaining > 0;
+                    remaining--) {
+                scan.keys().add(MessageFields.readKey(in));
             }
             return new Stamps(id, epoch, shard, scan);
         }
@@ -166,8 +166,13 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
      * time.
      */
     record Watch(
-            long id, Epoch epoch, Key key, boolean isStrong, @Nullable Stamp known, int waitMillis)
-            implements FeedPeerRequest<PeerReply.Stamped> {
+            long id,
+            Epoch epoch,
+            Key key,
+            boolean isStrong,
+            @Nullable Stamp knownStamp,
+            int waitMillis)
+            implements FeedPeerRequest<PeerReply.StampsReply> {
         static final int KIND = 0x33;
 
         @Override
@@ -176,8 +181,8 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         }
 
         @Override
-        public Class<PeerReply.Stamped> replyType() {
-            return PeerReply.Stamped.class;
+        public Class<PeerReply.StampsReply> replyType() {
+            return PeerReply.StampsReply.class;
         }
 
         @Override
@@ -189,9 +194,9 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         public void encode(Output out) {
             MessageFields.putKey(out, key);
             out.u8(isStrong ? 1 : 0);
-            out.u8(known == null ? 0 : 1);
-            if (known != null) {
-                ChangeCodec.put(out, known);
+            out.u8(knownStamp == null ? 0 : 1);
+            if (knownStamp != null) {
+                ChangeCodec.encode(out, knownStamp);
             }
             out.u32(waitMillis);
         }
@@ -200,10 +205,10 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
             return new Watch(
                     id,
                     epoch,
-                    MessageFields.key(in),
+                    MessageFields.readKey(in),
                     in.u8() != 0,
-                    in.u8() == 0 ? null : ChangeCodec.stamp(in),
-                    MessageFields.count(in));
+                    in.u8() == 0 ? null : ChangeCodec.decodeStamp(in),
+                    MessageFields.readNonNegativeInt(in));
         }
     }
 }

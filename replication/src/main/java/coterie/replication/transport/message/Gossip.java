@@ -88,7 +88,7 @@ public sealed interface Gossip extends NodeMessage {
         }
     }
 
-    /** Asks to ping a node that has not answered the sender. Answered by {@link Relayed}. */
+    /** Asks to ping a node that has not answered the sender. Answered by {@link PingResult}. */
     record PingRequest(long id, Epoch epoch, NodeId target, List<Rumour> rumours)
             implements Gossip {
 
@@ -110,7 +110,7 @@ public sealed interface Gossip extends NodeMessage {
         }
 
         static PingRequest decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new PingRequest(id, epoch, MessageFields.node(in), Rumour.decode(in));
+            return new PingRequest(id, epoch, MessageFields.readNode(in), Rumour.decode(in));
         }
     }
 
@@ -118,12 +118,13 @@ public sealed interface Gossip extends NodeMessage {
      * The result of a {@link PingRequest}. A node also reports failure, to show that it heard the
      * requester.
      */
-    record Relayed(long id, Epoch epoch, boolean reached, List<Rumour> rumours) implements Gossip {
+    record PingResult(long id, Epoch epoch, boolean reached, List<Rumour> rumours)
+            implements Gossip {
 
         static final int KIND = 0x88;
         private static final int REACHED = 1;
 
-        public Relayed {
+        public PingResult {
             rumours = List.copyOf(rumours);
         }
 
@@ -138,14 +139,14 @@ public sealed interface Gossip extends NodeMessage {
             Rumour.encode(out, rumours);
         }
 
-        static Relayed decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Relayed(id, epoch, (in.u8() & REACHED) != 0, Rumour.decode(in));
+        static PingResult decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new PingResult(id, epoch, (in.u8() & REACHED) != 0, Rumour.decode(in));
         }
     }
 
     /**
      * Reconciles the sender's view of all members with the receiver's. Answered by {@link
-     * PushPulled}.
+     * PushPullReply}.
      *
      * @param digest of the sender's view
      * @param states the sender's view, or empty while the digests may be equal
@@ -180,11 +181,11 @@ public sealed interface Gossip extends NodeMessage {
      * @param digest of that view
      * @param states the view, or empty if the digests were equal
      */
-    record PushPulled(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
+    record PushPullReply(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
 
         static final int KIND = 0x89;
 
-        public PushPulled {
+        public PushPullReply {
             states = List.copyOf(states);
         }
 
@@ -199,8 +200,8 @@ public sealed interface Gossip extends NodeMessage {
             Rumour.encode(out, states);
         }
 
-        static PushPulled decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new PushPulled(id, epoch, in.u64(), Rumour.decode(in));
+        static PushPullReply decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new PushPullReply(id, epoch, in.u64(), Rumour.decode(in));
         }
     }
 }

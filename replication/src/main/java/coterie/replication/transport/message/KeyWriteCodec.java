@@ -45,8 +45,8 @@ final class KeyWriteCodec {
         out.u32(update.maxBytes());
         encodeEntries(out, update.added());
         encodeEntries(out, update.removed());
-        out.varint(update.cleared().size());
-        update.cleared().forEach(out::text);
+        out.varint(update.removedFields().size());
+        update.removedFields().forEach(out::text);
         return out.toBytes();
     }
 
@@ -55,7 +55,7 @@ final class KeyWriteCodec {
         List<MapEntry> added = decodeEntries(in);
         List<MapEntry> removed = decodeEntries(in);
         List<String> cleared = new ArrayList<>();
-        for (int left = in.count(1); left > 0; left--) {
+        for (int remaining = in.count(1); remaining > 0; remaining--) {
             cleared.add(in.text());
         }
         return new MapUpdate(added, removed, cleared, maxBytes);
@@ -79,7 +79,7 @@ final class KeyWriteCodec {
     private static List<MapEntry> decodeEntries(Input in) throws MalformedException {
         List<MapEntry> entries = new ArrayList<>();
         String field = "";
-        for (int left = in.count(MIN_ENTRY_BYTES); left > 0; left--) {
+        for (int remaining = in.count(MIN_ENTRY_BYTES); remaining > 0; remaining--) {
             MapEntry.Kind kind = MapEntry.Kind.decode(in);
             String name = in.text();
             field = name.isEmpty() ? field : name;

@@ -10,36 +10,47 @@ import coterie.storage.version.Value;
 /**
  * The leader's response to a {@link RingReport}. It goes to the first shard.
  *
- * @param number of the report
- * @param given whether the lease is granted; it is denied to a member that has not reached the
+ * @param reportNumber of the report
+ * @param isGranted whether the lease is granted; it is denied to a member that has not reached the
  *     leader's epoch
- * @param allHaveCome the epoch reached by every member that may still serve strict requests
- * @param next the first slot that the leader has not learned
+ * @param epochReachedByAll the epoch reached by every member that may still serve strict requests
+ * @param nextSlot the first slot that the leader has not learned
  * @param transfers the combined progress that members have reported for the leader's epoch, with at
- *     most {@link #MAX_RUNNING} running transfers
+ *     most {@link #MAX_LISTED_TRANSFERS} running transfers
  * @param clusterMillis the cluster time, or {@link Value#NO_TIME} if too few clocks agree
- * @param majorityMillis the same by the wall clocks, including their recent large steps
+ * @param rawClusterMillis the same by the wall clocks, including their recent large steps
  */
 public record LeaseGrant(
-        long number,
-        boolean given,
-        Epoch allHaveCome,
-        LogSlot next,
+        long reportNumber,
+        boolean isGranted,
+        Epoch epochReachedByAll,
+        LogSlot nextSlot,
         TransferStatus transfers,
         long clusterMillis,
-        long majorityMillis)
+        long rawClusterMillis)
         implements NodeMessage {
 
     static final int KIND = 0xA2;
-    private static final int GIVEN = 1;
+    private static final int GRANTED = 1;
 
     /** The most transfers that are told of. */
-    public static final int MAX_RUNNING = 64;
+    public static final int MAX_LISTED_TRANSFERS = 64;
 
     /** A response without a time. */
     public LeaseGrant(
-            long number, boolean given, Epoch allHaveCome, LogSlot next, TransferStatus transfers) {
-        this(number, given, allHaveCome, next, transfers, Value.NO_TIME, Value.NO_TIME);
+            long reportNumber,
+            boolean isGranted,
+            Epoch epochReachedByAll,
+            LogSlot nextSlot,
+            TransferStatus transfers) {
+        this(
+                reportNumber,
+                isGranted,
+                epochReachedByAll,
+                nextSlot,
+                transfers,
+                Value.NO_TIME,
+                Value.NO_TIME);
     }
 
     /** The leader's. */
@@ -55,27 +66,27 @@ public record LeaseGrant(
 
     @Override
     public void encode(Output out) {
-        out.u64(number);
-        out.u8(given ? GIVEN : 0);
-        out.u64(allHaveCome.value());
-        out.u64(next.number());
+        out.u64(reportNumber);
+        out.u8(isGranted ? GRANTED : 0);
+        out.u64(epochReachedByAll.value());
+        out.u64(nextSlot.number());
         transfers.encode(out);
-        MessageFields.putTimes(out, clusterMillis, majorityMillis);
+        MessageFields.putTimes(out, clusterMillis, rawClusterMillis);
     }
 
     static LeaseGrant decode(Epoch epoch, Input in) throws MalformedException {
-        long number = in.u64();
-        boolean given = (in.u8() & GIVEN) != 0;
-        Epoch allHaveCome = new Epoch(in.u64());
-        LogSlot next = new LogSlot(in.u64());
-        TransferStatus transfers = TransferStatus.decode(epoch, MAX_RUNNING, in);
+        long reportNumber = in.u64();
+        boolean isGranted = (in.u8() & GRANTED) != 0;
+        Epoch epochReachedByAll = new Epoch(in.u64());
+        LogSlot nextSlot = new LogSlot(in.u64());
+        TransferStatus transfers = TransferStatus.decode(epoch, MAX_LISTED_TRANSFERS, in);
         return new LeaseGrant(
-                number,
-                given,
-                allHaveCome,
-                next,
+                reportNumber,
+                isGranted,
+                epochReachedByAll,
+                nextSlot,
                 transfers,
-                MessageFields.time(in),
-                MessageFields.time(in));
+                MessageFields.readTime(in),
+                MessageFields.readTime(in));
     }
 }

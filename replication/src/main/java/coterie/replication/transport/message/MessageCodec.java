@@ -10,7 +10,7 @@ import coterie.ring.Epoch;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.map.TotalVersion;
+import coterie.storage.map.CounterSubtotalVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * has the layout.
  *
  * <p>A newer version may add kinds, and may append fields to any message, which this version
- * ignores. Kinds below {@link #FIRST_REPLY} are requests and the others are replies, so an older
- * node can respond even to a request that it does not know.
+ * ignores. Kinds below {@link #FIRST_REPLY_KIND} are requests and the others are replies, so an
+ * older node can respond even to a request that it does not know.
  */
 public final class MessageCodec {
 
     /** The kinds from here to 255 are replies. */
-    static final int FIRST_REPLY = 0x80;
+    static final int FIRST_REPLY_KIND = 0x80;
 
     private MessageCodec() {}
 
@@ -32,7 +32,7 @@ public final class MessageCodec {
     public sealed interface Decoded {}
 
     /** A message that this version knows. */
-    public record Known(Message message) implements Decoded {}
+    public record KnownMessage(Message message) implements Decoded {}
 
     /**
      * A request of a kind that only newer versions know. It is to be answered, so that its sender
@@ -58,21 +58,23 @@ public final class MessageCodec {
      * Reads a message. What follows its known fields is ignored.
      *
      * @param bytes holds it, and is not kept
-     * @param from where it begins
+     * @param offset where it begins
      * @param length how many bytes it has
      * @throws MalformedException where the bytes are no message
      */
-    public static Decoded decode(byte[] bytes, int from, int length) throws MalformedException {
-        Input in = new Input(bytes, from, length);
+    public static Decoded decode(byte[] bytes, int offset, int length) throws MalformedException {
+        Input in = new Input(bytes, offset, length);
         try {
             int kind = in.u8();
             long id = in.u64();
             Epoch epoch = new Epoch(in.u64());
-            Message message = known(kind, id, epoch, in);
+            Message message = decodeBody(kind, id, epoch, in);
             if (message != null) {
-                return new Known(message);
+                return new KnownMessage(message);
             }
-            return kind < FIRST_REPLY ? new UnknownRequest(id, epoch) : new UnknownReply(id, epoch);
+            return kind < FIRST_REPLY_KIND
+                    ? new UnknownRequest(id, epoch)
+                    : new UnknownReply(id, epoch);
         } catch (IllegalArgumentException e) {
             // The types themselves reject what they cannot be; here that is no bug but a frame that
             // is none.
@@ -81,7 +83,7 @@ public final class MessageCodec {
     }
 
     /** Null where only a newer version knows it. */
-    private static @Nullable Message known(int kind, long id, Epoch epoch, Input in)
+    private static @Nullable Message decodeBody(int kind, long id, Epoch epoch, Input in)
             throws MalformedException {
         return switch (kind) {
             case PeerRequest.Read.KIND -> PeerRequest.Read.decode(id, epoch, in);
@@ -93,30 +95,30 @@ public final class MessageCodec {
             case PeerRequest.ReadRange.KIND ->
                     new PeerRequest.ReadRange(id, epoch, RangeFetch.decode(in));
             case PeerReply.RangePage.KIND -> PeerReply.RangePage.decode(id, epoch, in);
-            case WriteRequest.Deliver.KIND -> WriteRequest.Deliver.decode(id, epoch, in);
+            case WriteRequest.DeliverHint.KIND -> WriteRequest.DeliverHint.decode(id, epoch, in);
             case PeerRequest.Probe.KIND -> PeerRequest.Probe.decode(id, epoch, in);
             case PeerRequest.ReportRequest.KIND -> PeerRequest.ReportRequest.decode(id, epoch, in);
-            case PeerReply.Reported.KIND -> new PeerReply.Reported(id, epoch, in.text());
+            case PeerReply.ReportReply.KIND -> new PeerReply.ReportReply(id, epoch, in.text());
             case PeerReply.ReadReply.KIND -> PeerReply.ReadReply.decode(id, epoch, in);
             case PeerReply.Stored.KIND -> new PeerReply.Stored(id, epoch);
-            case PeerReply.Forwarded.KIND -> PeerReply.Forwarded.decode(id, epoch, in);
+            case PeerReply.ForwardReply.KIND -> PeerReply.ForwardReply.decode(id, epoch, in);
             case PeerReply.TraceSteps.KIND -> PeerReply.TraceSteps.decode(id, epoch, in);
             case PeerReply.Keys.KIND -> PeerReply.Keys.decode(id, epoch, in);
             case PeerReply.Refused.KIND -> PeerReply.Refused.decode(id, epoch, in);
-            case PeerReply.Delivered.KIND -> PeerReply.Delivered.decode(id, epoch, in);
-            case PeerReply.Present.KIND -> new PeerReply.Present(id, epoch);
+            case PeerReply.HintDelivered.KIND -> PeerReply.HintDelivered.decode(id, epoch, in);
+            case PeerReply.Ack.KIND -> new PeerReply.Ack(id, epoch);
             case RepairRequest.FoldTotals.KIND -> RepairRequest.FoldTotals.decode(id, epoch, in);
             case RepairReply.Totals.KIND ->
-                    new RepairReply.Totals(id, epoch, TotalVersion.decode(in));
-            case TreeNode.KIND, TreeNode.KIND_OF_SPLITS ->
+                    new RepairReply.Totals(id, epoch, CounterSubtotalVersion.decode(in));
+            case TreeNode.KIND, TreeNode.KIND_WITH_SPLITS ->
                     TreeNode.decode(id, epoch, in, kind != TreeNode.KIND);
-            case LeafVersions.KIND, LeafVersions.KIND_OF_SPLITS ->
+            case LeafVersions.KIND, LeafVersions.KIND_WITH_SPLITS ->
                     LeafVersions.decode(id, epoch, in, kind != LeafVersions.KIND);
-            case RehashLeaves.KIND, RehashLeaves.KIND_OF_SPLITS ->
+            case RehashLeaves.KIND, RehashLeaves.KIND_WITH_SPLITS ->
                     RehashLeaves.decode(id, epoch, in, kind != RehashLeaves.KIND);
             case RepairRequest.CollectTombstones.KIND ->
                     RepairRequest.CollectTombstones.decode(id, epoch, in, false);
-            case RepairRequest.CollectTombstones.KIND_OF_CONTEXTS ->
+            case RepairRequest.CollectTombstones.KIND_WITH_CONTEXTS ->
                     RepairRequest.CollectTombstones.decode(id, epoch, in, true);
             case RepairRequest.VerifiedWithAll.KIND ->
                     RepairRequest.VerifiedWithAll.decode(id, epoch, in);
@@ -127,58 +129,60 @@ public final class MessageCodec {
             case RepairReply.Versions.KIND -> RepairReply.Versions.decode(id, epoch, in);
             case RepairReply.Rehashed.KIND -> new RepairReply.Rehashed(id, epoch);
             case RepairReply.Collected.KIND -> RepairReply.Collected.decode(id, epoch, in, false);
-            case RepairReply.Collected.KIND_OF_CONTEXTS ->
+            case RepairReply.Collected.KIND_WITH_CONTEXTS ->
                     RepairReply.Collected.decode(id, epoch, in, true);
             case RepairReply.Verified.KIND -> RepairReply.Verified.decode(id, epoch, in);
             case RepairReply.Records.KIND -> RepairReply.Records.decode(id, epoch, in);
             case RepairReply.Missing.KIND -> RepairReply.Missing.decode(id, epoch, in);
-            case RegisterRequest.Ask.KIND -> RegisterRequest.Ask.decode(id, epoch, in);
+            case RegisterRequest.AcceptorCall.KIND ->
+                    RegisterRequest.AcceptorCall.decode(id, epoch, in);
             case RegisterRequest.Propose.KIND -> RegisterRequest.Propose.decode(id, epoch, in);
             case RegisterRequest.Fetch.KIND -> RegisterRequest.Fetch.decode(id, epoch, in);
             case RegisterRequest.ListRegisters.KIND ->
                     new RegisterRequest.ListRegisters(PeerRequest.ListKeys.decode(id, epoch, in));
             case RegisterRequest.Compare.KIND -> RegisterRequest.Compare.decode(id, epoch, in);
-            case RegisterReply.Behind.KIND -> RegisterReply.Behind.decode(id, epoch, in);
+            case RegisterReply.StaleKeys.KIND -> RegisterReply.StaleKeys.decode(id, epoch, in);
             case RegisterReply.Listed.KIND -> RegisterReply.Listed.decode(id, epoch, in);
             case RegisterReply.Registers.KIND -> RegisterReply.Registers.decode(id, epoch, in);
             case RegisterReply.AcceptorResponse.KIND ->
                     RegisterReply.AcceptorResponse.decode(id, epoch, in);
             case RegisterReply.ProposeReply.KIND ->
                     RegisterReply.ProposeReply.decode(id, epoch, in);
-            default -> ofMembership(kind, id, epoch, in);
+            default -> decodeMembershipBody(kind, id, epoch, in);
         };
     }
 
-    private static @Nullable Message ofMembership(int kind, long id, Epoch epoch, Input in)
+    private static @Nullable Message decodeMembershipBody(int kind, long id, Epoch epoch, Input in)
             throws MalformedException {
         return switch (kind) {
             case Gossip.Ping.KIND -> Gossip.Ping.decode(id, epoch, in);
             case Gossip.PingRequest.KIND -> Gossip.PingRequest.decode(id, epoch, in);
             case Gossip.PushPull.KIND -> Gossip.PushPull.decode(id, epoch, in);
             case Gossip.Pong.KIND -> Gossip.Pong.decode(id, epoch, in);
-            case Gossip.Relayed.KIND -> Gossip.Relayed.decode(id, epoch, in);
-            case Gossip.PushPulled.KIND -> Gossip.PushPulled.decode(id, epoch, in);
+            case Gossip.PingResult.KIND -> Gossip.PingResult.decode(id, epoch, in);
+            case Gossip.PushPullReply.KIND -> Gossip.PushPullReply.decode(id, epoch, in);
             case ConsensusMessage.KIND -> ConsensusMessage.decode(epoch, in);
             case RingReport.KIND -> RingReport.decode(epoch, in);
             case LeaseGrant.KIND -> LeaseGrant.decode(epoch, in);
             case WitnessRequest.KIND -> WitnessRequest.decode(epoch, in);
             case PositionReport.KIND -> PositionReport.decode(epoch, in);
             case WitnessReply.KIND -> WitnessReply.decode(epoch, in);
-            default -> ofFeed(kind, id, epoch, in);
+            default -> decodeFeedBody(kind, id, epoch, in);
         };
     }
 
-    private static @Nullable Message ofFeed(int kind, long id, Epoch epoch, Input in)
+    private static @Nullable Message decodeFeedBody(int kind, long id, Epoch epoch, Input in)
             throws MalformedException {
         return switch (kind) {
             case FeedPeerRequest.Changes.KIND -> FeedPeerRequest.Changes.decode(id, epoch, in);
             case FeedPeerRequest.AwaitChanges.KIND ->
                     new FeedPeerRequest.AwaitChanges(
-                            FeedPeerRequest.Changes.decode(id, epoch, in), MessageFields.count(in));
+                            FeedPeerRequest.Changes.decode(id, epoch, in),
+                            MessageFields.readNonNegativeInt(in));
             case FeedPeerRequest.Stamps.KIND -> FeedPeerRequest.Stamps.decode(id, epoch, in);
             case FeedPeerRequest.Watch.KIND -> FeedPeerRequest.Watch.decode(id, epoch, in);
             case PeerReply.ChangePage.KIND -> PeerReply.ChangePage.decode(id, epoch, in);
-            case PeerReply.Stamped.KIND -> PeerReply.Stamped.decode(id, epoch, in);
+            case PeerReply.StampsReply.KIND -> PeerReply.StampsReply.decode(id, epoch, in);
             default -> null;
         };
     }

@@ -10,7 +10,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Value;
@@ -37,17 +37,17 @@ final class MessageFields {
         putBytes(out, key.bytes());
     }
 
-    static Key key(Input in) throws MalformedException {
-        return Key.of(bucket(in), bytes(in));
+    static Key readKey(Input in) throws MalformedException {
+        return Key.of(readBucket(in), readBytes(in));
     }
 
     static void putBucket(Output out, String bucket) {
         out.text(bucket);
     }
 
-    static String bucket(Input in) throws MalformedException {
+    static String readBucket(Input in) throws MalformedException {
         String bucket = in.text();
-        if (!Key.isBucket(bucket) && !Key.isOwnBucket(bucket)) {
+        if (!Key.isClientBucket(bucket) && !Key.isInternalBucket(bucket)) {
             throw new MalformedException("'" + bucket + "' is not a valid bucket name");
         }
         return bucket;
@@ -58,7 +58,7 @@ final class MessageFields {
         out.bytes(bytes);
     }
 
-    static byte[] bytes(Input in) throws MalformedException {
+    static byte[] readBytes(Input in) throws MalformedException {
         return in.bytes(in.count(1));
     }
 
@@ -66,38 +66,46 @@ final class MessageFields {
         out.text(node.value());
     }
 
-    static NodeId node(Input in) throws MalformedException {
+    static NodeId readNode(Input in) throws MalformedException {
         return new NodeId(in.text());
     }
 
-    static int copies(Input in) throws MalformedException {
-        int copies = in.u8();
-        if (copies < 1 || copies > StoredRecord.MAX_COPIES) {
+    static int readReplicaCount(Input in) throws MalformedException {
+        int replicaCount = in.u8();
+        if (replicaCount < 1 || replicaCount > StoredRecord.MAX_REPLICA_COUNT) {
             throw new MalformedException(
-                    copies + " replicas; 1 to " + StoredRecord.MAX_COPIES + " are allowed");
+                    replicaCount
+                            + " replicas; 1 to "
+                            + StoredRecord.MAX_REPLICA_COUNT
+                            + " are allowed");
         }
-        return copies;
+        return replicaCount;
     }
 
-    /** The words of {@link ReplicaCount.Word} on the wire, where no number can be: append only. */
-    private static final List<ReplicaCount> WORDS =
-            List.of(ReplicaCount.Word.ONE, ReplicaCount.Word.QUORUM, ReplicaCount.Word.ALL);
+    /**
+     * The words of {@link ReplicaCount.Symbolic} on the wire, where no number can be: append only.
+     */
+    private static final List<ReplicaCount> SYMBOLIC_COUNTS =
+            List.of(
+                    ReplicaCount.Symbolic.ONE,
+                    ReplicaCount.Symbolic.QUORUM,
+                    ReplicaCount.Symbolic.ALL);
 
-    private static final int FIRST_WORD = 0x80;
+    private static final int FIRST_SYMBOLIC_CODE = 0x80;
 
-    static void putRequired(Output out, ReplicaCount required) {
+    static void putQuorumSize(Output out, ReplicaCount required) {
         if (required instanceof ReplicaCount.Exactly exactly) {
             out.u8(exactly.value());
         } else {
-            out.u8(FIRST_WORD + WORDS.indexOf(required));
+            out.u8(FIRST_SYMBOLIC_CODE + SYMBOLIC_COUNTS.indexOf(required));
         }
     }
 
     /** How many of n must answer. */
-    static ReplicaCount required(Input in, int n) throws MalformedException {
+    static ReplicaCount readQuorumSize(Input in, int n) throws MalformedException {
         int code = in.u8();
-        if (code >= FIRST_WORD && code < FIRST_WORD + WORDS.size()) {
-            return WORDS.get(code - FIRST_WORD);
+        if (code >= FIRST_SYMBOLIC_CODE && code < FIRST_SYMBOLIC_CODE + SYMBOLIC_COUNTS.size()) {
+            return SYMBOLIC_COUNTS.get(code - FIRST_SYMBOLIC_CODE);
         }
         if (code < 1 || code > n) {
             throw new MalformedException(code + " answers of " + n + " replicas");
@@ -105,7 +113,7 @@ final class MessageFields {
         return new ReplicaCount.Exactly(code);
     }
 
-    static PartitionId partition(Input in) throws MalformedException {
+    static PartitionId readPartition(Input in) throws MalformedException {
         return new PartitionId(in.u16());
     }
 
@@ -116,8 +124,8 @@ final class MessageFields {
         }
     }
 
-    static @Nullable Key optionalKey(Input in) throws MalformedException {
-        return (in.u8() & PRESENT) != 0 ? key(in) : null;
+    static @Nullable Key readOptionalKey(Input in) throws MalformedException {
+        return (in.u8() & PRESENT) != 0 ? readKey(in) : null;
     }
 
     static void putDigest(Output out, VersionDigest digest) {
@@ -125,7 +133,7 @@ final class MessageFields {
         out.u64(digest.low());
     }
 
-    static VersionDigest digest(Input in) throws MalformedException {
+    static VersionDigest readDigest(Input in) throws MalformedException {
         return new VersionDigest(in.u64(), in.u64());
     }
 
@@ -137,11 +145,11 @@ final class MessageFields {
         }
     }
 
-    static List<ExpectedVersion> versions(Input in, int most) throws MalformedException {
-        int count = atMost(most, in.count(MIN_VERSION_BYTES), "versions");
+    static List<ExpectedVersion> readVersions(Input in, int max) throws MalformedException {
+        int count = requireAtMost(max, in.count(MIN_VERSION_BYTES), "versions");
         List<ExpectedVersion> versions = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            versions.add(new ExpectedVersion(key(in), digest(in)));
+            versions.add(new ExpectedVersion(readKey(in), readDigest(in)));
         }
         return versions;
     }
@@ -151,8 +159,8 @@ final class MessageFields {
         contexts.forEach(context -> VersionCodec.encode(out, context));
     }
 
-    static List<CausalContext> contexts(Input in, int most) throws MalformedException {
-        int count = atMost(most, in.count(MIN_CONTEXT_BYTES), "contexts");
+    static List<CausalContext> readContexts(Input in, int max) throws MalformedException {
+        int count = requireAtMost(max, in.count(MIN_CONTEXT_BYTES), "contexts");
         List<CausalContext> contexts = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             contexts.add(VersionCodec.decodeContext(in));
@@ -161,16 +169,16 @@ final class MessageFields {
     }
 
     /** Places in a list that a request has brought. */
-    static void putPlaces(Output out, BitSet places) {
-        putBytes(out, places.toByteArray());
+    static void putIndexes(Output out, BitSet indexes) {
+        putBytes(out, indexes.toByteArray());
     }
 
-    static BitSet places(Input in, int most) throws MalformedException {
-        return BitSet.valueOf(in.bytes(atMost(most / Byte.SIZE, in.count(1), "bytes")));
+    static BitSet readIndexes(Input in, int max) throws MalformedException {
+        return BitSet.valueOf(in.bytes(requireAtMost(max / Byte.SIZE, in.count(1), "bytes")));
     }
 
     /** Split leaves have a wider form, and so need a kind of message of their own. */
-    static void putLeaves(Output out, LeafRun leaves) {
+    static void putLeaves(Output out, LeafSpan leaves) {
         if (leaves.splits() == 0) {
             out.u16(leaves.first());
             out.u16(leaves.last());
@@ -181,21 +189,21 @@ final class MessageFields {
         }
     }
 
-    static LeafRun leaves(Input in, boolean areSplit) throws MalformedException {
+    static LeafSpan readLeaves(Input in, boolean areSplit) throws MalformedException {
         return areSplit
-                ? new LeafRun(in.u8(), in.u32(), in.u32())
-                : new LeafRun(0, in.u16(), in.u16());
+                ? new LeafSpan(in.u8(), in.u32(), in.u32())
+                : new LeafSpan(0, in.u16(), in.u16());
     }
 
-    static int atMost(int most, int number, String what) throws MalformedException {
-        if (number > most) {
-            throw new MalformedException(number + " where there are " + most + " " + what);
+    static int requireAtMost(int max, int number, String fieldName) throws MalformedException {
+        if (number > max) {
+            throw new MalformedException(number + " where there are " + max + " " + fieldName);
         }
         return number;
     }
 
     /** A number that is never negative. */
-    static int count(Input in) throws MalformedException {
+    static int readNonNegativeInt(Input in) throws MalformedException {
         int count = in.u32();
         if (count < 0) {
             throw new MalformedException("a count of " + Integer.toUnsignedLong(count));
@@ -214,7 +222,7 @@ final class MessageFields {
     }
 
     /** Reads such a time. One before 1970 or after 9999 counts as none. */
-    static long time(Input in) throws MalformedException {
+    static long readTime(Input in) throws MalformedException {
         long millis = in.remaining() < Long.BYTES ? Value.NO_TIME : in.u64();
         return millis < 0 || millis > Value.MAX_EXPIRY_MILLIS ? Value.NO_TIME : millis;
     }

@@ -37,7 +37,7 @@ final class OutcomeCodec {
     private static final int UNKNOWN_MEMBER = 9;
 
     /** Written where the last write wins. */
-    private static final int WRITTEN_LAST = 10;
+    private static final int WRITTEN_WITH_TIMESTAMP = 10;
 
     private static final int NO_LEASE = 11;
     private static final int CONTENDED = 12;
@@ -55,15 +55,15 @@ final class OutcomeCodec {
     static void encode(WriteOutcome outcome, Output out) {
         switch (outcome) {
             case WriteOutcome.Written written -> {
-                Long latestMillis = written.latestMillis();
-                out.u8(latestMillis == null ? WRITTEN : WRITTEN_LAST);
+                Long latestMillis = written.latestWriteMillis();
+                out.u8(latestMillis == null ? WRITTEN : WRITTEN_WITH_TIMESTAMP);
                 if (latestMillis != null) {
                     out.u64(latestMillis);
                 }
                 VersionCodec.encode(out, written.context());
-                encode(written.evidence(), out);
+                encode(written.receipt(), out);
             }
-            case WriteOutcome.Refused rejected -> encode(rejected.reason(), out);
+            case WriteOutcome.Rejected rejected -> encode(rejected.reason(), out);
             case Failure failure -> encode(failure, out);
         }
     }
@@ -79,7 +79,7 @@ final class OutcomeCodec {
                 out.u64(rejected.limitBytes());
             }
             case Change.WrongType _ -> out.u8(WRONG_TYPE);
-            case Change.UnknownDots rejected -> {
+            case Change.UnissuedDot rejected -> {
                 out.u8(UNKNOWN_DOTS);
                 out.u64(rejected.lastIssued());
             }
@@ -88,7 +88,7 @@ final class OutcomeCodec {
 
     private static void encode(Failure failure, Output out) {
         switch (failure) {
-            case Failure.QuorumNotMet unmet -> encode(unmet, out);
+            case Failure.QuorumNotMet quorumNotMet -> encode(quorumNotMet, out);
             case Failure.InvalidQuorum invalid -> {
                 out.u8(INVALID_QUORUM);
                 Integer required = invalid.required();
@@ -103,9 +103,9 @@ final class OutcomeCodec {
                 out.u8(NOT_READY);
                 out.text(notReady.reason());
             }
-            case Failure.NoLease missing -> {
+            case Failure.NoLease noLease -> {
                 out.u8(NO_LEASE);
-                MessageFields.putNode(out, missing.node());
+                MessageFields.putNode(out, noLease.node());
             }
             case Failure.Contended contended -> {
                 out.u8(CONTENDED);
@@ -118,30 +118,30 @@ final class OutcomeCodec {
         }
     }
 
-    private static void encode(Failure.QuorumNotMet unmet, Output out) {
+    private static void encode(Failure.QuorumNotMet failure, Output out) {
         out.u8(QUORUM_NOT_MET);
-        out.u8(unmet.outcome().ordinal());
-        out.u32(unmet.required());
-        out.u32(unmet.received());
-        out.varint(unmet.replicas().size());
-        for (Failure.ReplicaReport report : unmet.replicas()) {
+        out.u8(failure.outcome().ordinal());
+        out.u32(failure.required());
+        out.u32(failure.received());
+        out.varint(failure.replicas().size());
+        for (Failure.ReplicaReport report : failure.replicas()) {
             putTarget(out, report.replica());
             out.u8(report.state().ordinal());
         }
     }
 
-    private static void encode(QuorumReceipt evidence, Output out) {
-        out.u32(evidence.required());
-        MessageFields.putNode(out, evidence.coordinator());
-        out.u64(evidence.epoch().value());
-        out.varint(evidence.replicas().size());
-        for (Target replica : evidence.replicas()) {
+    private static void encode(QuorumReceipt receipt, Output out) {
+        out.u32(receipt.required());
+        MessageFields.putNode(out, receipt.coordinator());
+        out.u64(receipt.epoch().value());
+        out.varint(receipt.replicas().size());
+        for (Target replica : receipt.replicas()) {
             putTarget(out, replica);
         }
     }
 
     private static void putTarget(Output out, Target target) {
-        NodeId primary = target.standsInFor();
+        NodeId primary = target.fallbackFor();
         out.u8(primary != null ? PRESENT : 0);
         MessageFields.putNode(out, target.node());
         if (primary != null) {
@@ -149,68 +149,68 @@ final class OutcomeCodec {
         }
     }
 
-    private static Target target(Input in) throws MalformedException {
-        boolean standsIn = (in.u8() & PRESENT) != 0;
-        NodeId node = MessageFields.node(in);
-        return new Target(node, standsIn ? MessageFields.node(in) : null);
+    private static Target readTarget(Input in) throws MalformedException {
+        boolean isFallback = (in.u8() & PRESENT) != 0;
+        NodeId node = MessageFields.readNode(in);
+        return new Target(node, isFallback ? MessageFields.readNode(in) : null);
     }
 
     /** The outcome, or null where it is one of a newer version. */
     static @Nullable WriteOutcome decode(Input in) throws MalformedException {
         return switch (in.u8()) {
-            case WRITTEN -> written(null, in);
-            case WRITTEN_LAST -> written(in.u64(), in);
+            case WRITTEN -> readWritten(null, in);
+            case WRITTEN_WITH_TIMESTAMP -> readWritten(in.u64(), in);
             case TOO_MANY_SIBLINGS ->
-                    new WriteOutcome.Refused(new Change.TooManySiblings(in.u32()));
+                    new WriteOutcome.Rejected(new Change.TooManySiblings(in.u32()));
             case SIBLINGS_TOO_LARGE ->
-                    new WriteOutcome.Refused(new Change.SiblingsTooLarge(in.u64()));
-            case UNKNOWN_DOTS -> new WriteOutcome.Refused(new Change.UnknownDots(in.u64()));
-            case WRONG_TYPE -> new WriteOutcome.Refused(Change.WrongType.WRONG_TYPE);
-            case QUORUM_NOT_MET -> quorumNotMet(in);
-            case INVALID_QUORUM -> invalidQuorum(in);
+                    new WriteOutcome.Rejected(new Change.SiblingsTooLarge(in.u64()));
+            case UNKNOWN_DOTS -> new WriteOutcome.Rejected(new Change.UnissuedDot(in.u64()));
+            case WRONG_TYPE -> new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE);
+            case QUORUM_NOT_MET -> readQuorumNotMet(in);
+            case INVALID_QUORUM -> readInvalidQuorum(in);
             case OVERLOADED -> Failure.Overloaded.OVERLOADED;
             case STORAGE_FULL -> Failure.StorageFull.FULL;
             case NOT_READY -> new Failure.NotReady(in.text());
-            case NO_LEASE -> new Failure.NoLease(MessageFields.node(in));
-            case CONTENDED -> new Failure.Contended(MessageFields.key(in));
-            case UNKNOWN_MEMBER -> new Failure.UnknownMember(MessageFields.node(in));
+            case NO_LEASE -> new Failure.NoLease(MessageFields.readNode(in));
+            case CONTENDED -> new Failure.Contended(MessageFields.readKey(in));
+            case UNKNOWN_MEMBER -> new Failure.UnknownMember(MessageFields.readNode(in));
             default -> null;
         };
     }
 
-    private static WriteOutcome written(@Nullable Long latestMillis, Input in)
+    private static WriteOutcome readWritten(@Nullable Long latestMillis, Input in)
             throws MalformedException {
         CausalContext context = VersionCodec.decodeContext(in);
-        return new WriteOutcome.Written(context, evidence(in), latestMillis);
+        return new WriteOutcome.Written(context, readReceipt(in), latestMillis);
     }
 
-    private static QuorumReceipt evidence(Input in) throws MalformedException {
+    private static QuorumReceipt readReceipt(Input in) throws MalformedException {
         int required = in.u32();
-        NodeId coordinator = MessageFields.node(in);
+        NodeId coordinator = MessageFields.readNode(in);
         Epoch epoch = new Epoch(in.u64());
         int count = in.count(MIN_TARGET_BYTES);
         List<Target> replicas = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            replicas.add(target(in));
+            replicas.add(readTarget(in));
         }
         return new QuorumReceipt(replicas, required, coordinator, epoch);
     }
 
-    private static Failure invalidQuorum(Input in) throws MalformedException {
-        boolean present = (in.u8() & PRESENT) != 0;
+    private static Failure readInvalidQuorum(Input in) throws MalformedException {
+        boolean hasRequired = (in.u8() & PRESENT) != 0;
         int n = in.u32();
         int required = in.u32();
-        return new Failure.InvalidQuorum(n, present ? required : null, in.u32());
+        return new Failure.InvalidQuorum(n, hasRequired ? required : null, in.u32());
     }
 
-    private static Failure quorumNotMet(Input in) throws MalformedException {
+    private static Failure readQuorumNotMet(Input in) throws MalformedException {
         Failure.Outcome outcome = outcome(in.u8());
         int required = in.u32();
         int received = in.u32();
         int count = in.count(MIN_REPORT_BYTES);
         List<Failure.ReplicaReport> reports = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            Target replica = target(in);
+            Target replica = readTarget(in);
             reports.add(new Failure.ReplicaReport(replica, state(in.u8())));
         }
         return new Failure.QuorumNotMet(required, received, reports, outcome);

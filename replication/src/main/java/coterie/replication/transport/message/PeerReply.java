@@ -7,7 +7,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.ChangePosition;
 import coterie.storage.ChangeScan;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
@@ -27,15 +27,15 @@ public sealed interface PeerReply extends Message
         permits PeerReply.TraceSteps,
                 PeerReply.ReadReply,
                 PeerReply.Stored,
-                PeerReply.Delivered,
-                PeerReply.Forwarded,
+                PeerReply.HintDelivered,
+                PeerReply.ForwardReply,
                 PeerReply.Keys,
                 PeerReply.RangePage,
-                PeerReply.Present,
-                PeerReply.Reported,
+                PeerReply.Ack,
+                PeerReply.ReportReply,
                 PeerReply.Refused,
                 PeerReply.ChangePage,
-                PeerReply.Stamped,
+                PeerReply.StampsReply,
                 RegisterReply,
                 RepairReply {
 
@@ -43,24 +43,25 @@ public sealed interface PeerReply extends Message
      * The replica's record of a key.
      *
      * @param verified whether a strict read may count this reply
-     * @param isKnown whether it holds what {@link PeerRequest.Read#known} stands for; the record is
-     *     left empty then
+     * @param matchesDigest whether it holds what {@link PeerRequest.Read#knownDigest} stands for;
+     *     the record is left empty then
      */
-    record ReadReply(long id, Epoch epoch, SharedRecord record, boolean verified, boolean isKnown)
+    record ReadReply(
+            long id, Epoch epoch, ReplicatedRecord record, boolean verified, boolean matchesDigest)
             implements PeerReply {
 
         static final int KIND = 0x81;
         private static final int VERIFIED = 1;
-        private static final int KNOWN = 2;
+        private static final int MATCHES_DIGEST = 2;
 
         /** One with the record. */
-        public ReadReply(long id, Epoch epoch, SharedRecord record, boolean verified) {
+        public ReadReply(long id, Epoch epoch, ReplicatedRecord record, boolean verified) {
             this(id, epoch, record, verified, false);
         }
 
         /** The same for whoever has the record. */
-        public ReadReply asKnown() {
-            return new ReadReply(id, epoch, new SharedRecord(Siblings.NONE, 0), verified, true);
+        public ReadReply asDigestMatch() {
+            return new ReadReply(id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true);
         }
 
         @Override
@@ -70,20 +71,22 @@ public sealed interface PeerReply extends Message
 
         @Override
         public void encode(Output out) {
-            out.u8((verified ? VERIFIED : 0) | (isKnown ? KNOWN : 0));
-            out.u8(record.copies());
+            out.u8((verified ? VERIFIED : 0) | (matchesDigest ? MATCHES_DIGEST : 0));
+            out.u8(record.replicaCount());
             VersionCodec.encode(out, record.siblings());
         }
 
         static ReadReply decode(long id, Epoch epoch, Input in) throws MalformedException {
             int flags = in.u8();
-            int copies = MessageFields.atMost(StoredRecord.MAX_COPIES, in.u8(), "replicas");
+            int replicaCount =
+                    MessageFields.requireAtMost(
+                            StoredRecord.MAX_REPLICA_COUNT, in.u8(), "replicas");
             return new ReadReply(
                     id,
                     epoch,
-                    new SharedRecord(VersionCodec.decodeSiblings(in), copies),
+                    new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount),
                     (flags & VERIFIED) != 0,
-                    (flags & KNOWN) != 0);
+                    (flags & MATCHES_DIGEST) != 0);
         }
     }
 
@@ -106,7 +109,7 @@ public sealed interface PeerReply extends Message
      *
      * @param pauseMillis how long the sender is to wait before it sends the next one
      */
-    record Delivered(long id, Epoch epoch, int pauseMillis) implements PeerReply {
+    record HintDelivered(long id, Epoch epoch, int pauseMillis) implements PeerReply {
 
         static final int KIND = 0x87;
 
@@ -120,13 +123,13 @@ public sealed interface PeerReply extends Message
             out.u32(pauseMillis);
         }
 
-        static Delivered decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Delivered(id, epoch, MessageFields.count(in));
+        static HintDelivered decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new HintDelivered(id, epoch, MessageFields.readNonNegativeInt(in));
         }
     }
 
     /** The result of a forwarded write. */
-    record Forwarded(long id, Epoch epoch, WriteOutcome outcome) implements PeerReply {
+    record ForwardReply(long id, Epoch epoch, WriteOutcome outcome) implements PeerReply {
 
         static final int KIND = 0x83;
 
@@ -141,10 +144,10 @@ public sealed interface PeerReply extends Message
         }
 
         /** Null where the outcome is one of a newer version. */
-        static @Nullable Forwarded decode(long id, Epoch epoch, Input in)
+        static @Nullable ForwardReply decode(long id, Epoch epoch, Input in)
                 throws MalformedException {
             WriteOutcome outcome = OutcomeCodec.decode(in);
-            return outcome == null ? null : new Forwarded(id, epoch, outcome);
+            return outcome == null ? null : new ForwardReply(id, epoch, outcome);
         }
     }
 
@@ -199,10 +202,10 @@ public sealed interface PeerReply extends Message
             int count = in.count(MIN_KEY_BYTES);
             List<byte[]> keys = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                keys.add(MessageFields.bytes(in));
+                keys.add(MessageFields.readBytes(in));
             }
             byte @Nullable [] resumeAfter =
-                    (flags & WITH_RESUME) != 0 ? MessageFields.bytes(in) : null;
+                    (flags & WITH_RESUME) != 0 ? MessageFields.readBytes(in) : null;
             return new Keys(id, epoch, keys, resumeAfter, (flags & INCOMPLETE) == 0);
         }
     }
@@ -211,15 +214,16 @@ public sealed interface PeerReply extends Message
      * The first keys of a range on one replica, in the requested order.
      *
      * @param hasMore whether the range has keys after the last row
-     * @param counts whether the page counts towards the quorum
+     * @param countsForQuorum whether the page counts towards the quorum
      */
-    record RangePage(long id, Epoch epoch, List<RangeRow> rows, boolean hasMore, boolean counts)
+    record RangePage(
+            long id, Epoch epoch, List<RangeRow> rows, boolean hasMore, boolean countsForQuorum)
             implements PeerReply {
 
         static final int KIND = 0x8C;
 
         private static final int HAS_MORE = 1;
-        private static final int COUNTS = 2;
+        private static final int COUNTS_FOR_QUORUM = 2;
 
         public RangePage {
             if (hasMore && rows.isEmpty()) {
@@ -234,7 +238,7 @@ public sealed interface PeerReply extends Message
 
         @Override
         public void encode(Output out) {
-            out.u8((hasMore ? HAS_MORE : 0) | (counts ? COUNTS : 0));
+            out.u8((hasMore ? HAS_MORE : 0) | (countsForQuorum ? COUNTS_FOR_QUORUM : 0));
             out.varint(rows.size());
             rows.forEach(row -> row.encode(out));
         }
@@ -242,17 +246,19 @@ public sealed interface PeerReply extends Message
         static RangePage decode(long id, Epoch epoch, Input in) throws MalformedException {
             int flags = in.u8();
             List<RangeRow> rows = new ArrayList<>();
-            for (int left = MessageFields.atMost(RangeFetch.MAX_ROWS, in.count(1), "rows");
-                    left > 0;
-                    left--) {
+            for (int remaining =
+                            MessageFields.requireAtMost(RangeFetch.MAX_ROWS, in.count(1), "rows");
+                    remaining > 0;
+                    remaining--) {
                 rows.add(RangeRow.decode(in));
             }
-            return new RangePage(id, epoch, rows, (flags & HAS_MORE) != 0, (flags & COUNTS) != 0);
+            return new RangePage(
+                    id, epoch, rows, (flags & HAS_MORE) != 0, (flags & COUNTS_FOR_QUORUM) != 0);
         }
     }
 
     /** Acknowledges a probe of a shard. */
-    record Present(long id, Epoch epoch) implements PeerReply {
+    record Ack(long id, Epoch epoch) implements PeerReply {
 
         static final int KIND = 0x8A;
 
@@ -266,7 +272,7 @@ public sealed interface PeerReply extends Message
     }
 
     /** A node's status report. */
-    record Reported(long id, Epoch epoch, String text) implements PeerReply {
+    record ReportReply(long id, Epoch epoch, String text) implements PeerReply {
 
         static final int KIND = 0x8B;
 
@@ -336,7 +342,9 @@ public sealed interface PeerReply extends Message
         /** Why an update that did not become durable did not. */
         public static Reason of(UpdateOutcome outcome) {
             return switch (outcome) {
-                case UpdateOutcome.Durable _, UpdateOutcome.Failed _, UpdateOutcome.Refused _ ->
+                case UpdateOutcome.Durable _,
+                        UpdateOutcome.Failed _,
+                        UpdateOutcome.InvalidWrite _ ->
                         STORAGE_FAILED;
                 case UpdateOutcome.Rejected rejected ->
                         switch (rejected.cause()) {
@@ -350,7 +358,7 @@ public sealed interface PeerReply extends Message
         }
 
         /** What it says of the replica that gave it. */
-        public ReplicaState state() {
+        public ReplicaState toReplicaState() {
             return switch (this) {
                 case OVERLOADED -> ReplicaState.OVERLOADED;
                 case FULL -> ReplicaState.FULL;
@@ -376,16 +384,16 @@ public sealed interface PeerReply extends Message
             for (RequestTrace.Step step : steps) {
                 out.text(step.from().value());
                 out.text(step.to().value());
-                out.text(step.what());
+                out.text(step.description());
                 out.u64(step.atNanos());
                 out.u64(step.nanos());
-                out.text(step.answer());
+                out.text(step.response());
             }
         }
 
         static TraceSteps decode(long id, Epoch epoch, Input in) throws MalformedException {
             List<RequestTrace.Step> steps = new ArrayList<>();
-            for (int left = in.count(2 * Long.BYTES); left > 0; left--) {
+            for (int remaining = in.count(2 * Long.BYTES); remaining > 0; remaining--) {
                 steps.add(
                         new RequestTrace.Step(
                                 new NodeId(in.text()),
@@ -402,11 +410,12 @@ public sealed interface PeerReply extends Message
     /**
      * A page of a shard's change index.
      *
-     * @param shards the number of shards of the node
+     * @param shardCount the number of shards of the node
      * @param isComplete whether the shard had every write that it ever acknowledged, and was in the
      *     request's epoch
      */
-    record ChangePage(long id, Epoch epoch, int shards, boolean isComplete, ChangeScan.Result page)
+    record ChangePage(
+            long id, Epoch epoch, int shardCount, boolean isComplete, ChangeScan.Result page)
             implements PeerReply {
         private static final int COMPLETE = 1;
         private static final int AT_END = 2;
@@ -420,42 +429,43 @@ public sealed interface PeerReply extends Message
 
         @Override
         public void encode(Output out) {
-            out.u8(shards - 1);
+            out.u8(shardCount - 1);
             out.u8(
                     (isComplete ? COMPLETE : 0)
                             | (page.isAtEnd() ? AT_END : 0)
-                            | (page.isIndexed() ? INDEXED : 0));
-            ChangeCodec.put(out, page.from());
+                            | (page.isIndexComplete() ? INDEXED : 0));
+            ChangeCodec.encode(out, page.from());
             out.varint(page.to());
             out.varint(page.entries().size());
             for (ChangeScan.Entry entry : page.entries()) {
                 out.varint(entry.position());
                 MessageFields.putKey(out, entry.key());
-                ChangeCodec.put(out, entry.stamp());
+                ChangeCodec.encode(out, entry.stamp());
                 VersionCodec.encode(out, entry.context());
             }
         }
 
         static ChangePage decode(long id, Epoch epoch, Input in) throws MalformedException {
-            int shards = in.u8() + 1;
+            int shardCount = in.u8() + 1;
             int flags = in.u8();
-            ChangePosition from = ChangeCodec.position(in);
-            long to = ChangeCodec.number(in);
+            ChangePosition from = ChangeCodec.decodePosition(in);
+            long to = ChangeCodec.decodeSequenceNumber(in);
             List<ChangeScan.Entry> entries = new ArrayList<>();
-            for (int left = MessageFields.atMost(ChangeScan.MAX_ROWS, in.count(1), "rows");
-                    left > 0;
-                    left--) {
+            for (int remaining =
+                            MessageFields.requireAtMost(ChangeScan.MAX_ROWS, in.count(1), "rows");
+                    remaining > 0;
+                    remaining--) {
                 entries.add(
                         new ChangeScan.Entry(
-                                ChangeCodec.number(in),
-                                MessageFields.key(in),
-                                ChangeCodec.stamp(in),
+                                ChangeCodec.decodeSequenceNumber(in),
+                                MessageFields.readKey(in),
+                                ChangeCodec.decodeStamp(in),
                                 VersionCodec.decodeContext(in)));
             }
             return new ChangePage(
                     id,
                     epoch,
-                    shards,
+                    shardCount,
                     (flags & COMPLETE) != 0,
                     new ChangeScan.Result(
                             from, entries, to, (flags & AT_END) != 0, (flags & INDEXED) != 0));
@@ -463,7 +473,7 @@ public sealed interface PeerReply extends Message
     }
 
     /** A stamp for each key of the request. */
-    record Stamped(long id, Epoch epoch, List<Stamp> stamps) implements PeerReply {
+    record StampsReply(long id, Epoch epoch, List<Stamp> stamps) implements PeerReply {
         static final int KIND = 0xD1;
 
         @Override
@@ -474,15 +484,15 @@ public sealed interface PeerReply extends Message
         @Override
         public void encode(Output out) {
             out.varint(stamps.size());
-            stamps.forEach(stamp -> ChangeCodec.put(out, stamp));
+            stamps.forEach(stamp -> ChangeCodec.encode(out, stamp));
         }
 
-        static Stamped decode(long id, Epoch epoch, Input in) throws MalformedException {
+        static StampsReply decode(long id, Epoch epoch, Input in) throws MalformedException {
             List<Stamp> stamps = new ArrayList<>();
-            for (int left = in.count(3 * Long.BYTES); left > 0; left--) {
-                stamps.add(ChangeCodec.stamp(in));
+            for (int remaining = in.count(3 * Long.BYTES); remaining > 0; remaining--) {
+                stamps.add(ChangeCodec.decodeStamp(in));
             }
-            return new Stamped(id, epoch, stamps);
+            return new StampsReply(id, epoch, stamps);
         }
     }
 }

@@ -40,16 +40,16 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     }
 
     /** The node that it stores a record for, which must be a replica; null if it stores none. */
-    default @Nullable NodeId replica(NodeId receiver) {
+    default @Nullable NodeId targetReplica(NodeId receiver) {
         return null;
     }
 
-    default Timing timing() {
-        return Timing.DELAYED;
+    default ResponseTiming responseTiming() {
+        return ResponseTiming.DELAYED;
     }
 
     /** What the time until the reply says about the peer. */
-    enum Timing {
+    enum ResponseTiming {
         /** It waits for nothing, so it measures how near the peer is. */
         IMMEDIATE,
         /** It waits at most for the peer's disk, so a long silence makes the peer suspect. */
@@ -64,7 +64,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
      * @param n the N of the read, and
      * @param r its R: the receiver says whether its reply counts towards them
      * @param withHints whether what it keeps for other members counts, too
-     * @param known the digest of a record that the sender has, and need not be sent; null for none
+     * @param knownDigest the digest of a record that the sender has, and need not be sent; null for
+     *     none
      */
     record Read(
             long id,
@@ -73,12 +74,12 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             int n,
             int r,
             boolean withHints,
-            @Nullable VersionDigest known)
+            @Nullable VersionDigest knownDigest)
             implements PeerRequest<PeerReply.ReadReply> {
 
         static final int KIND = 0x01;
         private static final int WITH_HINTS = 1;
-        private static final int WITH_KNOWN = 2;
+        private static final int WITH_KNOWN_DIGEST = 2;
 
         /** One that asks for the record in any case. */
         public Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints) {
@@ -88,9 +89,14 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         /**
          * One for which the receiver counts only if it knows all that any node may have told it.
          */
-        public static Read ofAll(long id, Epoch epoch, Key key) {
+        public static Read requiringFullVerification(long id, Epoch epoch, Key key) {
             return new Read(
-                    id, epoch, key, StoredRecord.MAX_COPIES, StoredRecord.MAX_COPIES, false);
+                    id,
+                    epoch,
+                    key,
+                    StoredRecord.MAX_REPLICA_COUNT,
+                    StoredRecord.MAX_REPLICA_COUNT,
+                    false);
         }
 
         @Override
@@ -99,8 +105,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public Timing timing() {
-            return Timing.IMMEDIATE;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.IMMEDIATE;
         }
 
         @Override
@@ -118,16 +124,16 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             MessageFields.putKey(out, key);
             out.u8(n);
             out.u8(r);
-            out.u8((withHints ? WITH_HINTS : 0) | (known != null ? WITH_KNOWN : 0));
-            if (known != null) {
-                MessageFields.putDigest(out, known);
+            out.u8((withHints ? WITH_HINTS : 0) | (knownDigest != null ? WITH_KNOWN_DIGEST : 0));
+            if (knownDigest != null) {
+                MessageFields.putDigest(out, knownDigest);
             }
         }
 
         static Read decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = MessageFields.key(in);
-            int n = MessageFields.copies(in);
-            int r = MessageFields.copies(in);
+            Key key = MessageFields.readKey(in);
+            int n = MessageFields.readReplicaCount(in);
+            int r = MessageFields.readReplicaCount(in);
             int flags = in.u8();
             return new Read(
                     id,
@@ -136,7 +142,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                     n,
                     r,
                     (flags & WITH_HINTS) != 0,
-                    (flags & WITH_KNOWN) != 0 ? MessageFields.digest(in) : null);
+                    (flags & WITH_KNOWN_DIGEST) != 0 ? MessageFields.readDigest(in) : null);
         }
     }
 
@@ -163,8 +169,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
@@ -190,12 +196,13 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         static ListKeys decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            String bucket = MessageFields.bucket(in);
+            PartitionId partition = MessageFields.readPartition(in);
+            String bucket = MessageFields.readBucket(in);
             int flags = in.u8();
-            int limit = MessageFields.count(in);
-            byte[] prefix = MessageFields.bytes(in);
-            byte @Nullable [] after = (flags & WITH_AFTER) != 0 ? MessageFields.bytes(in) : null;
+            int limit = MessageFields.readNonNegativeInt(in);
+            byte[] prefix = MessageFields.readBytes(in);
+            byte @Nullable [] after =
+                    (flags & WITH_AFTER) != 0 ? MessageFields.readBytes(in) : null;
             return new ListKeys(id, epoch, partition, bucket, prefix, after, limit);
         }
     }
@@ -212,8 +219,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
@@ -234,10 +241,10 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
 
     /**
      * Checks that the shard that owns the partition is alive. Answered immediately by {@link
-     * PeerReply.Present}. An older node rejects it, which proves the same.
+     * PeerReply.Ack}. An older node rejects it, which proves the same.
      */
     record Probe(long id, Epoch epoch, PartitionId partition)
-            implements PeerRequest<PeerReply.Present> {
+            implements PeerRequest<PeerReply.Ack> {
 
         static final int KIND = 0x09;
 
@@ -252,13 +259,13 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
-        public Class<PeerReply.Present> replyType() {
-            return PeerReply.Present.class;
+        public Class<PeerReply.Ack> replyType() {
+            return PeerReply.Ack.class;
         }
 
         @Override
@@ -272,13 +279,13 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         static Probe decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Probe(id, epoch, MessageFields.partition(in));
+            return new Probe(id, epoch, MessageFields.readPartition(in));
         }
     }
 
     /** A request for a node's status report. It goes to the node's first shard. */
     record ReportRequest(long id, Epoch epoch, String topic)
-            implements PeerRequest<PeerReply.Reported> {
+            implements PeerRequest<PeerReply.ReportReply> {
 
         static final int KIND = 0x0A;
 
@@ -293,8 +300,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public Class<PeerReply.Reported> replyType() {
-            return PeerReply.Reported.class;
+        public Class<PeerReply.ReportReply> replyType() {
+            return PeerReply.ReportReply.class;
         }
 
         @Override

@@ -34,12 +34,12 @@ public record RangeFetch(
     private static final int FROM = 8;
     private static final int BEFORE = 16;
 
-    public RangeScan.OfRecords records() {
+    public RangeScan.OfRecords recordScan() {
         return new RangeScan.OfRecords(keys, maxRows, maxBytes);
     }
 
-    public RangeScan.OfCells cells() {
-        return new RangeScan.OfCells(keys, maxRows, maxBytes);
+    public RangeScan.OfRegisters registerScan() {
+        return new RangeScan.OfRegisters(keys, maxRows, maxBytes);
     }
 
     void encode(Output out) {
@@ -70,19 +70,20 @@ public record RangeFetch(
         int flags = in.u8();
         KeyRange keys =
                 new KeyRange(
-                        MessageFields.bucket(in),
-                        MessageFields.partition(in),
-                        MessageFields.bytes(in),
-                        (flags & FROM) != 0 ? MessageFields.bytes(in) : null,
-                        (flags & BEFORE) != 0 ? MessageFields.bytes(in) : null,
+                        MessageFields.readBucket(in),
+                        MessageFields.readPartition(in),
+                        MessageFields.readBytes(in),
+                        (flags & FROM) != 0 ? MessageFields.readBytes(in) : null,
+                        (flags & BEFORE) != 0 ? MessageFields.readBytes(in) : null,
                         (flags & REVERSE) != 0);
         return new RangeFetch(
                 keys,
                 (flags & STRONG) != 0,
                 (flags & VALUES) != 0,
-                MessageFields.atMost(MAX_ROWS, in.u16(), "rows"),
-                MessageFields.atMost(MAX_BYTES, MessageFields.count(in), "bytes"),
-                MessageFields.copies(in),
-                MessageFields.copies(in));
+                MessageFields.requireAtMost(MAX_ROWS, in.u16(), "rows"),
+                MessageFields.requireAtMost(
+                        MAX_BYTES, MessageFields.readNonNegativeInt(in), "bytes"),
+                MessageFields.readReplicaCount(in),
+                MessageFields.readReplicaCount(in));
     }
 }

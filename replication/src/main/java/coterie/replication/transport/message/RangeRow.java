@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stamp equal on replicas with equal states; null if the key must be read alone
  * @param siblings an ordinary key's record, if values were requested
- * @param found a strong key's value, if it has one and values were requested
+ * @param strongValue a strong key's value, if it has one and values were requested
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RangeRow(
         byte[] key,
         @Nullable Stamp stamp,
         @Nullable Siblings siblings,
-        StrongOutcome.@Nullable Found found) {
+        StrongOutcome.@Nullable Found strongValue) {
 
     private static final int STAMP = 1;
     private static final int SIBLINGS = 2;
-    private static final int FOUND = 4;
+    private static final int STRONG_VALUE = 4;
 
     public RangeRow {
         if (key.length < 1 || key.length > Key.MAX_KEY_BYTES) {
@@ -39,7 +39,7 @@ public record RangeRow(
     }
 
     /** A key whose state on this replica cannot be used without a read of its own. */
-    public static RangeRow unsettled(Key key) {
+    public static RangeRow requiringSingleKeyRead(Key key) {
         return new RangeRow(key.bytes(), null, null, null);
     }
 
@@ -47,7 +47,7 @@ public record RangeRow(
     public long heapBytes() {
         return key.length
                 + (siblings == null ? 0 : siblings.heapBytes())
-                + (found == null ? 0 : found.content().sizeBytes());
+                + (strongValue == null ? 0 : strongValue.content().sizeBytes());
     }
 
     void encode(Output out) {
@@ -55,27 +55,27 @@ public record RangeRow(
         out.u8(
                 (stamp != null ? STAMP : 0)
                         | (siblings != null ? SIBLINGS : 0)
-                        | (found != null ? FOUND : 0));
+                        | (strongValue != null ? STRONG_VALUE : 0));
         if (stamp != null) {
-            ChangeCodec.put(out, stamp);
+            ChangeCodec.encode(out, stamp);
         }
         if (siblings != null) {
             VersionCodec.encode(out, siblings);
         }
-        if (found != null) {
-            RegisterCodec.encode(out, found.version());
-            VersionCodec.encode(out, found.content());
+        if (strongValue != null) {
+            RegisterCodec.encode(out, strongValue.version());
+            VersionCodec.encode(out, strongValue.content());
         }
     }
 
     static RangeRow decode(Input in) throws MalformedException {
-        byte[] key = MessageFields.bytes(in);
+        byte[] key = MessageFields.readBytes(in);
         int flags = in.u8();
         return new RangeRow(
                 key,
-                (flags & STAMP) != 0 ? ChangeCodec.stamp(in) : null,
+                (flags & STAMP) != 0 ? ChangeCodec.decodeStamp(in) : null,
                 (flags & SIBLINGS) != 0 ? VersionCodec.decodeSiblings(in) : null,
-                (flags & FOUND) != 0 ? decodeFound(in) : null);
+                (flags & STRONG_VALUE) != 0 ? decodeFound(in) : null);
     }
 
     private static StrongOutcome.Found decodeFound(Input in) throws MalformedException {

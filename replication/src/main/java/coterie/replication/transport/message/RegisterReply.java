@@ -23,11 +23,11 @@ public sealed interface RegisterReply extends PeerReply {
      *
      * @param ageNanos how long it has held the version of a lock that it reports, or 0
      */
-    record AcceptorResponse(long id, Epoch epoch, AcceptorReply answer, long ageNanos)
+    record AcceptorResponse(long id, Epoch epoch, AcceptorReply result, long ageNanos)
             implements RegisterReply {
 
-        public AcceptorResponse(long id, Epoch epoch, AcceptorReply answer) {
-            this(id, epoch, answer, 0);
+        public AcceptorResponse(long id, Epoch epoch, AcceptorReply reply) {
+            this(id, epoch, reply, 0);
         }
 
         static final int KIND = 0xB0;
@@ -39,7 +39,7 @@ public sealed interface RegisterReply extends PeerReply {
 
         @Override
         public void encode(Output out) {
-            AcceptorMessageCodec.encode(out, answer);
+            AcceptorMessageCodec.encode(out, result);
             if (ageNanos != 0) {
                 out.u64(ageNanos);
             }
@@ -48,13 +48,13 @@ public sealed interface RegisterReply extends PeerReply {
         /** Null where the answer is one of a newer version. */
         static @Nullable AcceptorResponse decode(long id, Epoch epoch, Input in)
                 throws MalformedException {
-            AcceptorReply answer = AcceptorMessageCodec.decodeAnswer(in);
-            return answer == null
+            AcceptorReply reply = AcceptorMessageCodec.decodeReply(in);
+            return reply == null
                     ? null
                     : new AcceptorResponse(
                             id,
                             epoch,
-                            answer,
+                            reply,
                             in.remaining() < Long.BYTES ? 0 : Math.max(0, in.u64()));
         }
     }
@@ -87,20 +87,20 @@ public sealed interface RegisterReply extends PeerReply {
      *
      * @param resumeAfter where the next page begins, or null after the last one
      */
-    record Registers(long id, Epoch epoch, List<Held> registers, @Nullable Key resumeAfter)
+    record Registers(long id, Epoch epoch, List<RegisterCopy> registers, @Nullable Key resumeAfter)
             implements RegisterReply {
 
         static final int KIND = 0xB2;
 
         /** A bucket, a key, a ballot and a state. */
-        private static final int MIN_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
+        private static final int MIN_ENTRY_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
 
         public Registers {
             registers = List.copyOf(registers);
         }
 
         /** One register of a page. */
-        public record Held(Key key, AcceptorRequest.Copy copy) {}
+        public record RegisterCopy(Key key, AcceptorRequest.Copy copy) {}
 
         @Override
         public int kind() {
@@ -111,24 +111,24 @@ public sealed interface RegisterReply extends PeerReply {
         public void encode(Output out) {
             MessageFields.putOptionalKey(out, resumeAfter);
             out.varint(registers.size());
-            for (Held held : registers) {
-                MessageFields.putKey(out, held.key());
-                RegisterCodec.encode(out, held.copy().ballot());
-                RegisterCodec.encode(out, held.copy().state());
+            for (RegisterCopy register : registers) {
+                MessageFields.putKey(out, register.key());
+                RegisterCodec.encode(out, register.copy().ballot());
+                RegisterCodec.encode(out, register.copy().state());
             }
         }
 
         static Registers decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key resumeAfter = MessageFields.optionalKey(in);
+            Key resumeAfter = MessageFields.readOptionalKey(in);
             int count =
-                    MessageFields.atMost(
-                            RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
-            List<Held> registers = new ArrayList<>(count);
+                    MessageFields.requireAtMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_ENTRY_BYTES), "registers");
+            List<RegisterCopy> registers = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                Key key = MessageFields.key(in);
+                Key key = MessageFields.readKey(in);
                 Ballot ballot = RegisterCodec.decodeBallot(in);
                 registers.add(
-                        new Held(
+                        new RegisterCopy(
                                 key,
                                 new AcceptorRequest.Copy(ballot, RegisterCodec.decodeState(in))));
             }
@@ -150,7 +150,7 @@ public sealed interface RegisterReply extends PeerReply {
         private static final int PRESENT = 1;
 
         /** A key, flags and a ballot. */
-        private static final int MIN_BYTES = 2 + 1 + 2 + Long.BYTES;
+        private static final int MIN_ENTRY_BYTES = 2 + 1 + 2 + Long.BYTES;
 
         /**
          * @throws IllegalArgumentException where more is to follow nothing
@@ -190,11 +190,11 @@ public sealed interface RegisterReply extends PeerReply {
         static Listed decode(long id, Epoch epoch, Input in) throws MalformedException {
             boolean hasMore = (in.u8() & HAS_MORE) != 0;
             int count =
-                    MessageFields.atMost(
-                            RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
+                    MessageFields.requireAtMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_ENTRY_BYTES), "registers");
             List<Entry> entries = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                byte[] key = MessageFields.bytes(in);
+                byte[] key = MessageFields.readBytes(in);
                 boolean isPresent = (in.u8() & PRESENT) != 0;
                 entries.add(new Entry(key, RegisterCodec.decodeBallot(in), isPresent));
             }
@@ -203,7 +203,7 @@ public sealed interface RegisterReply extends PeerReply {
     }
 
     /** The keys for which the replica has a lower ballot than the requester. */
-    record Behind(long id, Epoch epoch, List<Key> keys) implements RegisterReply {
+    record StaleKeys(long id, Epoch epoch, List<Key> keys) implements RegisterReply {
 
         static final int KIND = 0xB4;
 
@@ -220,15 +220,15 @@ public sealed interface RegisterReply extends PeerReply {
             keys.forEach(key -> MessageFields.putKey(out, key));
         }
 
-        static Behind decode(long id, Epoch epoch, Input in) throws MalformedException {
+        static StaleKeys decode(long id, Epoch epoch, Input in) throws MalformedException {
             int count =
-                    MessageFields.atMost(
+                    MessageFields.requireAtMost(
                             RegisterRequest.MAX_REGISTERS, in.count(MIN_KEY_BYTES), "registers");
             List<Key> keys = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                keys.add(MessageFields.key(in));
+                keys.add(MessageFields.readKey(in));
             }
-            return new Behind(id, epoch, keys);
+            return new StaleKeys(id, epoch, keys);
         }
     }
 }

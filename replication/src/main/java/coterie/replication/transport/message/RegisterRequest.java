@@ -28,7 +28,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     int MAX_REGISTERS = 512;
 
     /** After so many bytes of values such a page ends, but for its first register. */
-    int REGISTERS_BYTES = 512 << 10;
+    int MAX_PAGE_BYTES = 512 << 10;
 
     /** The role that serves it compares the epochs itself. */
     @Override
@@ -37,7 +37,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     }
 
     /** A request to an acceptor. Answered by {@link RegisterReply.AcceptorResponse}. */
-    record Ask(long id, Epoch epoch, Key key, AcceptorRequest request, int timeoutMillis)
+    record AcceptorCall(long id, Epoch epoch, Key key, AcceptorRequest request, int timeoutMillis)
             implements RegisterRequest<RegisterReply.AcceptorResponse> {
 
         static final int KIND = 0x20;
@@ -48,8 +48,10 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         }
 
         @Override
-        public Timing timing() {
-            return request instanceof AcceptorRequest.Read ? Timing.IMMEDIATE : Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return request instanceof AcceptorRequest.Read
+                    ? ResponseTiming.IMMEDIATE
+                    : ResponseTiming.PROMPT;
         }
 
         @Override
@@ -69,10 +71,11 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
             AcceptorMessageCodec.encode(out, request);
         }
 
-        static Ask decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = MessageFields.key(in);
-            int timeoutMillis = MessageFields.count(in);
-            return new Ask(id, epoch, key, AcceptorMessageCodec.decodeRequest(in), timeoutMillis);
+        static AcceptorCall decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.readKey(in);
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
+            return new AcceptorCall(
+                    id, epoch, key, AcceptorMessageCodec.decodeRequest(in), timeoutMillis);
         }
     }
 
@@ -82,14 +85,14 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
      * answer.
      *
      * @param action null for a read that could not be answered without a round
-     * @param fence the lock's token with which the client came, or null
+     * @param fencingToken the lock's token with which the client came, or null
      */
     record Propose(
             long id,
             Epoch epoch,
             Key key,
             StrongRequest.Action action,
-            @Nullable FencingToken fence,
+            @Nullable FencingToken fencingToken,
             int timeoutMillis,
             boolean isTraced)
             implements RegisterRequest<RegisterReply.ProposeReply> {
@@ -116,25 +119,25 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
             MessageFields.putKey(out, key);
             out.u32(timeoutMillis);
             StrongCodec.encode(out, action);
-            RegisterCodec.encode(out, fence);
+            RegisterCodec.encode(out, fencingToken);
             out.u8(isTraced ? 1 : 0);
-            if (action instanceof StrongRequest.Intend intend && intend.mayWait()) {
+            if (action instanceof StrongRequest.PlaceIntent intend && intend.mayWait()) {
                 out.u8(1);
             }
         }
 
         static Propose decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = MessageFields.key(in);
-            int timeoutMillis = MessageFields.count(in);
+            Key key = MessageFields.readKey(in);
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
             StrongRequest.Action action = StrongCodec.decodeAction(in);
-            FencingToken fence = RegisterCodec.decodeFence(in);
+            FencingToken fencingToken = RegisterCodec.decodeFencingToken(in);
             boolean isTraced = in.u8() != 0;
-            if (action instanceof StrongRequest.Intend intend
+            if (action instanceof StrongRequest.PlaceIntent intend
                     && in.remaining() > 0
                     && in.u8() == 1) {
-                action = new StrongRequest.Intend(intend.intent(), intend.condition(), true);
+                action = new StrongRequest.PlaceIntent(intend.intent(), intend.condition(), true);
             }
-            return new Propose(id, epoch, key, action, fence, timeoutMillis, isTraced);
+            return new Propose(id, epoch, key, action, fencingToken, timeoutMillis, isTraced);
         }
     }
 
@@ -144,10 +147,11 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
      * itself incomplete.
      *
      * @param after the last key of the page before, or null
-     * @param salvages whether incomplete data is acceptable, because an operator has accepted a
+     * @param isSalvaging whether incomplete data is acceptable, because an operator has accepted a
      *     loss
      */
-    record Fetch(long id, Epoch epoch, PartitionId partition, @Nullable Key after, boolean salvages)
+    record Fetch(
+            long id, Epoch epoch, PartitionId partition, @Nullable Key after, boolean isSalvaging)
             implements RegisterRequest<RegisterReply.Registers> {
 
         static final int KIND = 0x22;
@@ -171,15 +175,15 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         public void encode(Output out) {
             out.u16(partition.value());
             MessageFields.putOptionalKey(out, after);
-            out.u8(salvages ? 1 : 0);
+            out.u8(isSalvaging ? 1 : 0);
         }
 
         static Fetch decode(long id, Epoch epoch, Input in) throws MalformedException {
             return new Fetch(
                     id,
                     epoch,
-                    MessageFields.partition(in),
-                    MessageFields.optionalKey(in),
+                    MessageFields.readPartition(in),
+                    MessageFields.readOptionalKey(in),
                     in.u8() != 0);
         }
     }
@@ -211,8 +215,8 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         }
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
@@ -232,12 +236,12 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     }
 
     /**
-     * Tells a replica which ballots the sender holds. Answered by {@link RegisterReply.Behind}.
+     * Tells a replica which ballots the sender holds. Answered by {@link RegisterReply.StaleKeys}.
      *
      * @param ballots of the states of some keys of the partition
      */
     record Compare(long id, Epoch epoch, PartitionId partition, SortedMap<Key, Ballot> ballots)
-            implements RegisterRequest<RegisterReply.Behind> {
+            implements RegisterRequest<RegisterReply.StaleKeys> {
 
         static final int KIND = 0x24;
 
@@ -247,8 +251,8 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         }
 
         @Override
-        public Class<RegisterReply.Behind> replyType() {
-            return RegisterReply.Behind.class;
+        public Class<RegisterReply.StaleKeys> replyType() {
+            return RegisterReply.StaleKeys.class;
         }
 
         @Override
@@ -267,11 +271,12 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         }
 
         static Compare decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            int count = MessageFields.atMost(MAX_REGISTERS, in.count(Long.BYTES), "registers");
+            PartitionId partition = MessageFields.readPartition(in);
+            int count =
+                    MessageFields.requireAtMost(MAX_REGISTERS, in.count(Long.BYTES), "registers");
             SortedMap<Key, Ballot> ballots = new TreeMap<>();
             for (int i = 0; i < count; i++) {
-                ballots.put(MessageFields.key(in), RegisterCodec.decodeBallot(in));
+                ballots.put(MessageFields.readKey(in), RegisterCodec.decodeBallot(in));
             }
             return new Compare(id, epoch, partition, ballots);
         }

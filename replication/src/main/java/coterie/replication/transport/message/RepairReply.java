@@ -3,12 +3,12 @@ package coterie.replication.transport.message;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.ExpectedVersion;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
-import coterie.storage.map.TotalVersion;
+import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
@@ -25,11 +25,15 @@ public sealed interface RepairReply extends PeerReply {
      *
      * @param trusted whether the trees of the partition are known to be those of the records; where
      *     they are not, the digests say nothing
-     * @param own the digest of all records under the node
+     * @param digest the digest of all records under the node
      * @param children those of its children, from the left; none for a leaf
      */
     record TreeDigests(
-            long id, Epoch epoch, boolean trusted, VersionDigest own, List<VersionDigest> children)
+            long id,
+            Epoch epoch,
+            boolean trusted,
+            VersionDigest digest,
+            List<VersionDigest> children)
             implements RepairReply {
 
         static final int KIND = 0x90;
@@ -43,23 +47,23 @@ public sealed interface RepairReply extends PeerReply {
         @Override
         public void encode(Output out) {
             out.u8(trusted ? TRUSTED : 0);
-            MessageFields.putDigest(out, own);
+            MessageFields.putDigest(out, digest);
             out.varint(children.size());
             children.forEach(child -> MessageFields.putDigest(out, child));
         }
 
         static TreeDigests decode(long id, Epoch epoch, Input in) throws MalformedException {
             boolean trusted = (in.u8() & TRUSTED) != 0;
-            VersionDigest own = MessageFields.digest(in);
+            VersionDigest digest = MessageFields.readDigest(in);
             int count = in.count(2 * Long.BYTES);
             if (count != 0 && count != TreeShape.FAN_OUT && count != TreeShape.SPLIT_FAN_OUT) {
                 throw new MalformedException("a node with " + count + " children");
             }
             List<VersionDigest> children = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                children.add(MessageFields.digest(in));
+                children.add(MessageFields.readDigest(in));
             }
-            return new TreeDigests(id, epoch, trusted, own, children);
+            return new TreeDigests(id, epoch, trusted, digest, children);
         }
     }
 
@@ -86,8 +90,9 @@ public sealed interface RepairReply extends PeerReply {
         }
 
         static Versions decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key resumeAfter = MessageFields.optionalKey(in);
-            List<ExpectedVersion> versions = MessageFields.versions(in, RepairRequest.MAX_VERSIONS);
+            Key resumeAfter = MessageFields.readOptionalKey(in);
+            List<ExpectedVersion> versions =
+                    MessageFields.readVersions(in, RepairRequest.MAX_VERSIONS);
             return new Versions(id, epoch, versions, resumeAfter);
         }
     }
@@ -109,55 +114,58 @@ public sealed interface RepairReply extends PeerReply {
     /**
      * The peer's response to a phase of a tombstone purge.
      *
-     * @param which the indexes, in the request, of the entries that it agrees to purge or has
+     * @param indexes the indexes, in the request, of the entries that it agrees to purge or has
      *     purged
-     * @param idle for each index, the part of a context that it agrees to prune; empty if the
-     *     request had only tombstones
+     * @param prunableContexts for each index, the part of a context that it agrees to prune; empty
+     *     if the request had only tombstones
      */
-    record Collected(long id, Epoch epoch, BitSet which, List<CausalContext> idle)
+    record Collected(long id, Epoch epoch, BitSet indexes, List<CausalContext> prunableContexts)
             implements RepairReply {
 
         static final int KIND = 0x93;
-        static final int KIND_OF_CONTEXTS = 0x97;
+        static final int KIND_WITH_CONTEXTS = 0x97;
 
         public Collected {
-            idle = idle.stream().allMatch(CausalContext::isEmpty) ? List.of() : idle;
+            prunableContexts =
+                    prunableContexts.stream().allMatch(CausalContext::isEmpty)
+                            ? List.of()
+                            : prunableContexts;
         }
 
         @Override
         public int kind() {
-            return idle.isEmpty() ? KIND : KIND_OF_CONTEXTS;
+            return prunableContexts.isEmpty() ? KIND : KIND_WITH_CONTEXTS;
         }
 
         @Override
         public void encode(Output out) {
-            MessageFields.putPlaces(out, which);
-            if (!idle.isEmpty()) {
-                MessageFields.putContexts(out, idle);
+            MessageFields.putIndexes(out, indexes);
+            if (!prunableContexts.isEmpty()) {
+                MessageFields.putContexts(out, prunableContexts);
             }
         }
 
         /**
-         * @param isOfContexts whether it is of the kind that brings contexts
+         * @param hasContexts whether it is of the kind that brings contexts
          */
-        static Collected decode(long id, Epoch epoch, Input in, boolean isOfContexts)
+        static Collected decode(long id, Epoch epoch, Input in, boolean hasContexts)
                 throws MalformedException {
-            BitSet which = MessageFields.places(in, RepairRequest.MAX_TOMBSTONES);
+            BitSet indexes = MessageFields.readIndexes(in, RepairRequest.MAX_TOMBSTONES);
             return new Collected(
                     id,
                     epoch,
-                    which,
-                    isOfContexts
-                            ? MessageFields.contexts(in, RepairRequest.MAX_TOMBSTONES)
+                    indexes,
+                    hasContexts
+                            ? MessageFields.readContexts(in, RepairRequest.MAX_TOMBSTONES)
                             : List.of());
         }
     }
 
     /** Whether the replica has been compared with all others since then. */
-    record Verified(long id, Epoch epoch, boolean withAll) implements RepairReply {
+    record Verified(long id, Epoch epoch, boolean isVerified) implements RepairReply {
 
         static final int KIND = 0x94;
-        private static final int WITH_ALL = 1;
+        private static final int VERIFIED = 1;
 
         @Override
         public int kind() {
@@ -166,11 +174,11 @@ public sealed interface RepairReply extends PeerReply {
 
         @Override
         public void encode(Output out) {
-            out.u8(withAll ? WITH_ALL : 0);
+            out.u8(isVerified ? VERIFIED : 0);
         }
 
         static Verified decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Verified(id, epoch, (in.u8() & WITH_ALL) != 0);
+            return new Verified(id, epoch, (in.u8() & VERIFIED) != 0);
         }
     }
 
@@ -180,7 +188,7 @@ public sealed interface RepairReply extends PeerReply {
      * @param records in their order
      * @param resumeAfter where the next page begins, or null at the end of the partition
      */
-    record Records(long id, Epoch epoch, List<Copy> records, @Nullable Key resumeAfter)
+    record Records(long id, Epoch epoch, List<RecordCopy> records, @Nullable Key resumeAfter)
             implements RepairReply {
 
         static final int KIND = 0x95;
@@ -197,37 +205,39 @@ public sealed interface RepairReply extends PeerReply {
         public void encode(Output out) {
             MessageFields.putOptionalKey(out, resumeAfter);
             out.varint(records.size());
-            for (Copy copy : records) {
+            for (RecordCopy copy : records) {
                 MessageFields.putKey(out, copy.key());
-                out.u8(copy.record().copies());
+                out.u8(copy.record().replicaCount());
                 VersionCodec.encode(out, copy.record().siblings());
             }
         }
 
         static Records decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key resumeAfter = MessageFields.optionalKey(in);
-            int most = RepairRequest.MAX_RECORDS;
-            int count = MessageFields.atMost(most, in.count(MIN_RECORD_BYTES), "records");
-            List<Copy> records = new ArrayList<>(count);
+            Key resumeAfter = MessageFields.readOptionalKey(in);
+            int maxRecords = RepairRequest.MAX_RECORDS;
+            int count =
+                    MessageFields.requireAtMost(maxRecords, in.count(MIN_RECORD_BYTES), "records");
+            List<RecordCopy> records = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                Key key = MessageFields.key(in);
-                int copies = MessageFields.copies(in);
-                SharedRecord record = new SharedRecord(VersionCodec.decodeSiblings(in), copies);
-                records.add(new Copy(key, record));
+                Key key = MessageFields.readKey(in);
+                int replicaCount = MessageFields.readReplicaCount(in);
+                ReplicatedRecord record =
+                        new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount);
+                records.add(new RecordCopy(key, record));
             }
             return new Records(id, epoch, records, resumeAfter);
         }
     }
 
     /** A replica's record of a key. */
-    record Copy(Key key, SharedRecord record) {}
+    record RecordCopy(Key key, ReplicatedRecord record) {}
 
     /**
      * Which versions a replica does not hold.
      *
-     * @param which their places in the request
+     * @param indexes their places in the request
      */
-    record Missing(long id, Epoch epoch, BitSet which) implements RepairReply {
+    record Missing(long id, Epoch epoch, BitSet indexes) implements RepairReply {
 
         static final int KIND = 0x96;
 
@@ -238,16 +248,18 @@ public sealed interface RepairReply extends PeerReply {
 
         @Override
         public void encode(Output out) {
-            MessageFields.putPlaces(out, which);
+            MessageFields.putIndexes(out, indexes);
         }
 
         static Missing decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Missing(id, epoch, MessageFields.places(in, RepairRequest.MAX_VERSIONS));
+            return new Missing(
+                    id, epoch, MessageFields.readIndexes(in, RepairRequest.MAX_VERSIONS));
         }
     }
 
     /** The totals of a map that the replica agrees to fold. */
-    record Totals(long id, Epoch epoch, List<TotalVersion> totals) implements RepairReply {
+    record Totals(long id, Epoch epoch, List<CounterSubtotalVersion> totals)
+            implements RepairReply {
 
         static final int KIND = 0x98;
 
@@ -258,7 +270,7 @@ public sealed interface RepairReply extends PeerReply {
 
         @Override
         public void encode(Output out) {
-            TotalVersion.encode(out, totals);
+            CounterSubtotalVersion.encode(out, totals);
         }
     }
 }

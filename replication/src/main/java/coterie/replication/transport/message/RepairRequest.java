@@ -9,7 +9,7 @@ import coterie.storage.Purge;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      * After so many bytes of values such a page ends, but for its first record, which it brings
      * whatever its size: the largest object fits a frame.
      */
-    int RECORDS_BYTES = 512 << 10;
+    int MAX_PAGE_BYTES = 512 << 10;
 
     /** The most tombstones of one {@link CollectTombstones}. */
     int MAX_TOMBSTONES = 256;
@@ -59,16 +59,16 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      * Asks for a node of a Merkle tree and its children. Answered by {@link
      * RepairReply.TreeDigests}.
      *
-     * @param minCopies only records of which at least so many copies are kept
+     * @param minReplicaCount only records of which at least so many copies are kept
      * @param level from 0, the root
      * @param index from the left of the level
      */
     record TreeNode(
-            long id, Epoch epoch, PartitionId partition, int minCopies, int level, int index)
+            long id, Epoch epoch, PartitionId partition, int minReplicaCount, int level, int index)
             implements RepairRequest<RepairReply.TreeDigests> {
 
         static final int KIND = 0x10;
-        static final int KIND_OF_SPLITS = 0x19;
+        static final int KIND_WITH_SPLITS = 0x19;
 
         /** The last level of a tree without splits. */
         private static final int MAX_BASE_LEVEL = 3;
@@ -80,13 +80,13 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         @Override
         public int kind() {
-            return level > MAX_BASE_LEVEL ? KIND_OF_SPLITS : KIND;
+            return level > MAX_BASE_LEVEL ? KIND_WITH_SPLITS : KIND;
         }
 
         @Override
         public void encode(Output out) {
             out.u16(partition.value());
-            out.u8(minCopies);
+            out.u8(minReplicaCount);
             out.u8(level);
             if (kind() == KIND) {
                 out.u16(index);
@@ -97,18 +97,20 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         static TreeNode decode(long id, Epoch epoch, Input in, boolean isSplit)
                 throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            int minCopies = MessageFields.copies(in);
+            PartitionId partition = MessageFields.readPartition(in);
+            int minReplicaCount = MessageFields.readReplicaCount(in);
             int level =
-                    MessageFields.atMost(
+                    MessageFields.requireAtMost(
                             MAX_BASE_LEVEL + (isSplit ? TreeShape.MAX_SPLITS : 0),
                             in.u8(),
                             "levels");
             int nodes = level > MAX_BASE_LEVEL ? TreeShape.MAX_LEAVES : TreeShape.MAX_BASE_LEAVES;
             int index =
-                    MessageFields.atMost(
-                            nodes - 1, isSplit ? MessageFields.count(in) : in.u16(), "nodes");
-            return new TreeNode(id, epoch, partition, minCopies, level, index);
+                    MessageFields.requireAtMost(
+                            nodes - 1,
+                            isSplit ? MessageFields.readNonNegativeInt(in) : in.u16(),
+                            "nodes");
+            return new TreeNode(id, epoch, partition, minReplicaCount, level, index);
         }
     }
 
@@ -116,22 +118,22 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      * Asks which versions of which keys stand under some neighbouring leaves. Answered by {@link
      * RepairReply.Versions}.
      *
-     * @param minCopies only records of which at least so many copies are kept
+     * @param minReplicaCount only records of which at least so many copies are kept
      * @param after the key at which the last page ended, or null to begin
-     * @param max the most entries of the page, 1 to {@value #MAX_VERSIONS}
+     * @param pageSize the most entries of the page, 1 to {@value #MAX_VERSIONS}
      */
     record LeafVersions(
             long id,
             Epoch epoch,
             PartitionId partition,
-            int minCopies,
-            LeafRun leaves,
+            int minReplicaCount,
+            LeafSpan leaves,
             @Nullable Key after,
-            int max)
+            int pageSize)
             implements RepairRequest<RepairReply.Versions> {
 
         static final int KIND = 0x11;
-        static final int KIND_OF_SPLITS = 0x1A;
+        static final int KIND_WITH_SPLITS = 0x1A;
 
         @Override
         public Class<RepairReply.Versions> replyType() {
@@ -140,29 +142,29 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         @Override
         public int kind() {
-            return leaves.splits() > 0 ? KIND_OF_SPLITS : KIND;
+            return leaves.splits() > 0 ? KIND_WITH_SPLITS : KIND;
         }
 
         @Override
         public void encode(Output out) {
             out.u16(partition.value());
-            out.u8(minCopies);
+            out.u8(minReplicaCount);
             MessageFields.putLeaves(out, leaves);
-            out.u16(max);
+            out.u16(pageSize);
             MessageFields.putOptionalKey(out, after);
         }
 
         static LeafVersions decode(long id, Epoch epoch, Input in, boolean areSplit)
                 throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            int minCopies = MessageFields.copies(in);
-            LeafRun leaves = MessageFields.leaves(in, areSplit);
-            int max = MessageFields.atMost(MAX_VERSIONS, in.u16(), "entries");
-            if (max == 0) {
+            PartitionId partition = MessageFields.readPartition(in);
+            int minReplicaCount = MessageFields.readReplicaCount(in);
+            LeafSpan leaves = MessageFields.readLeaves(in, areSplit);
+            int pageSize = MessageFields.requireAtMost(MAX_VERSIONS, in.u16(), "entries");
+            if (pageSize == 0) {
                 throw new MalformedException("a page of no entries");
             }
-            Key after = MessageFields.optionalKey(in);
-            return new LeafVersions(id, epoch, partition, minCopies, leaves, after, max);
+            Key after = MessageFields.readOptionalKey(in);
+            return new LeafVersions(id, epoch, partition, minReplicaCount, leaves, after, pageSize);
         }
     }
 
@@ -170,11 +172,11 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      * Asks the peer to recompute tree leaves that do not match its records. Answered by {@link
      * RepairReply.Rehashed}.
      */
-    record RehashLeaves(long id, Epoch epoch, PartitionId partition, LeafRun leaves)
+    record RehashLeaves(long id, Epoch epoch, PartitionId partition, LeafSpan leaves)
             implements RepairRequest<RepairReply.Rehashed> {
 
         static final int KIND = 0x12;
-        static final int KIND_OF_SPLITS = 0x1B;
+        static final int KIND_WITH_SPLITS = 0x1B;
 
         @Override
         public Class<RepairReply.Rehashed> replyType() {
@@ -183,7 +185,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         @Override
         public int kind() {
-            return leaves.splits() > 0 ? KIND_OF_SPLITS : KIND;
+            return leaves.splits() > 0 ? KIND_WITH_SPLITS : KIND;
         }
 
         @Override
@@ -194,8 +196,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         static RehashLeaves decode(long id, Epoch epoch, Input in, boolean areSplit)
                 throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            LeafRun leaves = MessageFields.leaves(in, areSplit);
+            PartitionId partition = MessageFields.readPartition(in);
+            LeafSpan leaves = MessageFields.readLeaves(in, areSplit);
             return new RehashLeaves(id, epoch, partition, leaves);
         }
     }
@@ -220,7 +222,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         static final int KIND = 0x13;
 
         /** A kind of its own, so that a node that cannot shorten contexts says so. */
-        static final int KIND_OF_CONTEXTS = 0x17;
+        static final int KIND_WITH_CONTEXTS = 0x17;
 
         private static final List<Phase> PHASES = List.of(Phase.values());
 
@@ -231,7 +233,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         @Override
         public int kind() {
-            return isOfContexts() ? KIND_OF_CONTEXTS : KIND;
+            return hasContexts() ? KIND_WITH_CONTEXTS : KIND;
         }
 
         @Override
@@ -240,30 +242,32 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             out.u8(phase.ordinal());
             MessageFields.putOptionalKey(out, after);
             MessageFields.putVersions(out, tombstones.stream().map(Purge::expected).toList());
-            if (isOfContexts()) {
-                MessageFields.putContexts(out, tombstones.stream().map(Purge::idle).toList());
+            if (hasContexts()) {
+                MessageFields.putContexts(
+                        out, tombstones.stream().map(Purge::prunableEntries).toList());
             }
         }
 
-        private boolean isOfContexts() {
-            return tombstones.stream().anyMatch(Purge::isOfContext);
+        private boolean hasContexts() {
+            return tombstones.stream().anyMatch(Purge::isContextPruning);
         }
 
         /**
-         * @param isOfContexts whether it is of the kind that brings contexts
+         * @param hasContexts whether it is of the kind that brings contexts
          */
-        static CollectTombstones decode(long id, Epoch epoch, Input in, boolean isOfContexts)
+        static CollectTombstones decode(long id, Epoch epoch, Input in, boolean hasContexts)
                 throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            int phase = MessageFields.atMost(PHASES.size() - 1, in.u8(), "phases");
-            Key after = MessageFields.optionalKey(in);
-            List<ExpectedVersion> versions = MessageFields.versions(in, MAX_TOMBSTONES);
-            List<CausalContext> idle =
-                    isOfContexts ? MessageFields.contexts(in, MAX_TOMBSTONES) : List.of();
+            PartitionId partition = MessageFields.readPartition(in);
+            int phase = MessageFields.requireAtMost(PHASES.size() - 1, in.u8(), "phases");
+            Key after = MessageFields.readOptionalKey(in);
+            List<ExpectedVersion> versions = MessageFields.readVersions(in, MAX_TOMBSTONES);
+            List<CausalContext> prunableContexts =
+                    hasContexts ? MessageFields.readContexts(in, MAX_TOMBSTONES) : List.of();
             List<Purge> tombstones = new ArrayList<>(versions.size());
             for (int i = 0; i < versions.size(); i++) {
-                CausalContext part = i < idle.size() ? idle.get(i) : CausalContext.EMPTY;
-                tombstones.add(new Purge(versions.get(i), part));
+                CausalContext prunable =
+                        i < prunableContexts.size() ? prunableContexts.get(i) : CausalContext.EMPTY;
+                tombstones.add(new Purge(versions.get(i), prunable));
             }
             return new CollectTombstones(
                     id, epoch, partition, PHASES.get(phase), after, tombstones);
@@ -300,8 +304,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         }
 
         static VerifiedWithAll decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            return new VerifiedWithAll(id, epoch, partition, MessageFields.count(in));
+            PartitionId partition = MessageFields.readPartition(in);
+            return new VerifiedWithAll(id, epoch, partition, MessageFields.readNonNegativeInt(in));
         }
     }
 
@@ -309,16 +313,16 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      * Asks an old replica for the records of a partition that a new one lacks, in the order of
      * records. Answered by {@link RepairReply.Records}.
      *
-     * @param minCopies only records of which at least so many copies are kept
-     * @param maxCopies and at most so many
+     * @param minReplicaCount only records of which at least so many copies are kept
+     * @param maxReplicaCount and at most so many
      * @param after the key at which the last page ended, or null to begin
      */
     record FetchRecords(
             long id,
             Epoch epoch,
             PartitionId partition,
-            int minCopies,
-            int maxCopies,
+            int minReplicaCount,
+            int maxReplicaCount,
             @Nullable Key after)
             implements RepairRequest<RepairReply.Records> {
 
@@ -337,20 +341,21 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         @Override
         public void encode(Output out) {
             out.u16(partition.value());
-            out.u8(minCopies);
-            out.u8(maxCopies);
+            out.u8(minReplicaCount);
+            out.u8(maxReplicaCount);
             MessageFields.putOptionalKey(out, after);
         }
 
         static FetchRecords decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            int minCopies = MessageFields.copies(in);
-            int maxCopies = MessageFields.copies(in);
-            if (maxCopies < minCopies) {
-                throw new MalformedException(minCopies + " to " + maxCopies + " copies");
+            PartitionId partition = MessageFields.readPartition(in);
+            int minReplicaCount = MessageFields.readReplicaCount(in);
+            int maxReplicaCount = MessageFields.readReplicaCount(in);
+            if (maxReplicaCount < minReplicaCount) {
+                throw new MalformedException(
+                        minReplicaCount + " to " + maxReplicaCount + " copies");
             }
-            Key after = MessageFields.optionalKey(in);
-            return new FetchRecords(id, epoch, partition, minCopies, maxCopies, after);
+            Key after = MessageFields.readOptionalKey(in);
+            return new FetchRecords(id, epoch, partition, minReplicaCount, maxReplicaCount, after);
         }
     }
 
@@ -382,8 +387,9 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         }
 
         static FindMissing decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
-            return new FindMissing(id, epoch, partition, MessageFields.versions(in, MAX_VERSIONS));
+            PartitionId partition = MessageFields.readPartition(in);
+            return new FindMissing(
+                    id, epoch, partition, MessageFields.readVersions(in, MAX_VERSIONS));
         }
     }
 
@@ -423,10 +429,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         }
 
         static FoldTotals decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = MessageFields.partition(in);
+            PartitionId partition = MessageFields.readPartition(in);
             Phase[] phases = Phase.values();
-            Phase phase = phases[MessageFields.atMost(phases.length - 1, in.u8(), "phases")];
-            return new FoldTotals(id, epoch, partition, phase, MessageFields.key(in));
+            Phase phase = phases[MessageFields.requireAtMost(phases.length - 1, in.u8(), "phases")];
+            return new FoldTotals(id, epoch, partition, phase, MessageFields.readKey(in));
         }
     }
 }

@@ -10,21 +10,22 @@ import coterie.storage.version.Value;
  * A member's report of its epoch to the leader, which also requests a lease. It goes to the first
  * shard, and the response is a {@link LeaseGrant}.
  *
- * @param number a random request id, unique even across the member's restarts
+ * @param reportNumber a random request id, unique even across the member's restarts
  * @param transfers the member's progress with fetches and handovers in that epoch, with at most
- *     {@link TransferStatus#MAX_RUNNING} running transfers
+ *     {@link TransferStatus#MAX_LISTED_TRANSFERS} running transfers
  * @param steadyMillis the member's wall clock without any recent large step, or {@link
  *     Value#NO_TIME}
  * @param wallMillis its wall clock, or {@link Value#NO_TIME}
  */
-public record RingReport(long number, TransferStatus transfers, long steadyMillis, long wallMillis)
+public record RingReport(
+        long reportNumber, TransferStatus transfers, long steadyMillis, long wallMillis)
         implements NodeMessage {
 
     static final int KIND = 0xA1;
 
     /** A report without a clock. */
-    public RingReport(long number, TransferStatus transfers) {
-        this(number, transfers, Value.NO_TIME, Value.NO_TIME);
+    public RingReport(long reportNumber, TransferStatus transfers) {
+        this(reportNumber, transfers, Value.NO_TIME, Value.NO_TIME);
     }
 
     /** The one by which all of the member goes, each request that is in progress among it. */
@@ -40,7 +41,7 @@ public record RingReport(long number, TransferStatus transfers, long steadyMilli
 
     @Override
     public void encode(Output out) {
-        out.u64(number);
+        out.u64(reportNumber);
         transfers.encode(out);
         MessageFields.putTimes(out, steadyMillis, wallMillis);
     }
@@ -48,8 +49,8 @@ public record RingReport(long number, TransferStatus transfers, long steadyMilli
     static RingReport decode(Epoch epoch, Input in) throws MalformedException {
         return new RingReport(
                 in.u64(),
-                TransferStatus.decode(epoch, TransferStatus.MAX_RUNNING, in),
-                MessageFields.time(in),
-                MessageFields.time(in));
+                TransferStatus.decode(epoch, TransferStatus.MAX_LISTED_TRANSFERS, in),
+                MessageFields.readTime(in),
+                MessageFields.readTime(in));
     }
 }

@@ -12,12 +12,12 @@ public sealed interface RollbackMessage extends NodeMessage {
      * A starting node's request that a member return, or store, the node's latest run, for rollback
      * detection. It goes to the first shard, and the response is {@link WitnessReply}.
      *
-     * @param life the random id of the run to store, or 0 for a pure query
-     * @param marks the run's progress counter
+     * @param runId the random id of the run to store, or 0 for a pure query
+     * @param checkpoint the run's progress counter
      * @param position as in {@link PositionReport}
-     * @param order as in {@link PositionReport}, or 0 if unknown
+     * @param runOrder as in {@link PositionReport}, or 0 if unknown
      */
-    record WitnessRequest(Epoch epoch, long life, long marks, long position, long order)
+    record WitnessRequest(Epoch epoch, long runId, long checkpoint, long position, long runOrder)
             implements RollbackMessage {
 
         static final int KIND = 0xA3;
@@ -29,18 +29,18 @@ public sealed interface RollbackMessage extends NodeMessage {
 
         @Override
         public void encode(Output out) {
-            out.u64(life);
-            out.u64(marks);
+            out.u64(runId);
+            out.u64(checkpoint);
             out.u64(position);
-            out.u64(order);
+            out.u64(runOrder);
         }
 
         static WitnessRequest decode(Epoch epoch, Input in) throws MalformedException {
-            long life = in.u64();
-            long marks = in.u64();
+            long runId = in.u64();
+            long checkpoint = in.u64();
             return in.remaining() == 0
-                    ? new WitnessRequest(epoch, life, marks, 0, 0)
-                    : new WitnessRequest(epoch, life, marks, in.u64(), in.u64());
+                    ? new WitnessRequest(epoch, runId, checkpoint, 0, 0)
+                    : new WitnessRequest(epoch, runId, checkpoint, in.u64(), in.u64());
         }
     }
 
@@ -48,18 +48,18 @@ public sealed interface RollbackMessage extends NodeMessage {
      * The response to {@link WitnessRequest}: the requester's latest run that the responder has
      * stored on disk.
      *
-     * @param life the run's id, or 0 if none is stored
-     * @param marks the run's progress counter
+     * @param runId the run's id, or 0 if none is stored
+     * @param checkpoint the run's progress counter
      * @param position as in {@link PositionReport}
-     * @param order as in {@link PositionReport}, or 0 if unknown
+     * @param runOrder as in {@link PositionReport}, or 0 if unknown
      */
-    record WitnessReply(Epoch epoch, long life, long marks, long position, long order)
+    record WitnessReply(Epoch epoch, long runId, long checkpoint, long position, long runOrder)
             implements RollbackMessage {
 
         /**
          * The position in a response of version 0.2.0, which does not know {@link PositionReport}.
          */
-        public static final long NO_POSITIONS = -1;
+        public static final long POSITION_NOT_SUPPORTED = -1;
 
         static final int KIND = 0xA4;
 
@@ -70,18 +70,18 @@ public sealed interface RollbackMessage extends NodeMessage {
 
         @Override
         public void encode(Output out) {
-            out.u64(life);
-            out.u64(marks);
+            out.u64(runId);
+            out.u64(checkpoint);
             out.u64(position);
-            out.u64(order);
+            out.u64(runOrder);
         }
 
         static WitnessReply decode(Epoch epoch, Input in) throws MalformedException {
-            long life = in.u64();
-            long marks = in.u64();
+            long runId = in.u64();
+            long checkpoint = in.u64();
             return in.remaining() == 0
-                    ? new WitnessReply(epoch, life, marks, NO_POSITIONS, 0)
-                    : new WitnessReply(epoch, life, marks, in.u64(), in.u64());
+                    ? new WitnessReply(epoch, runId, checkpoint, POSITION_NOT_SUPPORTED, 0)
+                    : new WitnessReply(epoch, runId, checkpoint, in.u64(), in.u64());
         }
     }
 
@@ -89,11 +89,11 @@ public sealed interface RollbackMessage extends NodeMessage {
      * A report of the sender's storage position, for rollback detection. It precedes replies, and
      * has no response.
      *
-     * @param life the random id of the sender's current run
+     * @param runId the random id of the sender's current run
      * @param position the sum of its shards' durable commit numbers
-     * @param order the rank of that run among the sender's runs
+     * @param runOrder the rank of that run among the sender's runs
      */
-    record PositionReport(Epoch epoch, long life, long position, long order)
+    record PositionReport(Epoch epoch, long runId, long position, long runOrder)
             implements RollbackMessage {
 
         static final int KIND = 0xA5;
@@ -105,9 +105,9 @@ public sealed interface RollbackMessage extends NodeMessage {
 
         @Override
         public void encode(Output out) {
-            out.u64(life);
+            out.u64(runId);
             out.u64(position);
-            out.u64(order);
+            out.u64(runOrder);
         }
 
         static PositionReport decode(Epoch epoch, Input in) throws MalformedException {

@@ -18,10 +18,10 @@ import java.util.List;
  * @param state the claimed state
  * @param incarnation the member's incarnation number, which only the member raises, to refute a
  *     rumour
- * @param by the node that observed the state; for {@link State#ALIVE}, the member itself
+ * @param reporter the node that observed the state; for {@link State#ALIVE}, the member itself
  */
 @SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
-public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
+public record Rumour(NodeId member, State state, long incarnation, NodeId reporter) {
 
     /** The highest incarnation. At one a nanosecond it lasts for a hundred days. */
     public static final long MAX_INCARNATION = (1L << 53) - 1;
@@ -53,8 +53,8 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
         if (incarnation < 0 || incarnation > MAX_INCARNATION) {
             throw new IllegalArgumentException("incarnation " + incarnation + " of " + member);
         }
-        if (state == State.ALIVE && !by.equals(member)) {
-            throw new IllegalArgumentException(by + " says that " + member + " is alive");
+        if (state == State.ALIVE && !reporter.equals(member)) {
+            throw new IllegalArgumentException(reporter + " says that " + member + " is alive");
         }
     }
 
@@ -78,7 +78,7 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
             MessageFields.putNode(out, rumour.member);
             out.varint(rumour.incarnation);
             if (rumour.state != State.ALIVE) {
-                MessageFields.putNode(out, rumour.by);
+                MessageFields.putNode(out, rumour.reporter);
             }
         }
     }
@@ -88,10 +88,10 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
         List<Rumour> rumours = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             State state = State.of(in.u8());
-            NodeId member = MessageFields.node(in);
+            NodeId member = MessageFields.readNode(in);
             long incarnation = in.varint();
-            NodeId by = state == State.ALIVE ? member : MessageFields.node(in);
-            rumours.add(new Rumour(member, state, incarnation, by));
+            NodeId reporter = state == State.ALIVE ? member : MessageFields.readNode(in);
+            rumours.add(new Rumour(member, state, incarnation, reporter));
         }
         return rumours;
     }

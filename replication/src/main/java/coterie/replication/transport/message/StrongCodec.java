@@ -43,7 +43,7 @@ public final class StrongCodec {
     private static final int FAILED = 4;
     private static final int FENCED = 5;
     private static final int ID_IN_USE = 6;
-    private static final int SEEN = 7;
+    private static final int UNRESOLVED = 7;
 
     private static final int PRESENT = 1;
 
@@ -61,12 +61,12 @@ public final class StrongCodec {
                     out.text(expiryAsSent);
                 }
             }
-            case StrongRequest.Intend(Intent intent, Condition condition, _) -> {
+            case StrongRequest.PlaceIntent(Intent intent, Condition condition, _) -> {
                 out.u8(INTEND);
                 RegisterCodec.encode(out, intent);
                 encode(out, condition);
             }
-            case StrongRequest.Resolve(Version attempt, boolean isCommitted) -> {
+            case StrongRequest.ResolveIntent(Version attempt, boolean isCommitted) -> {
                 out.u8(RESOLVE);
                 RegisterCodec.encode(out, attempt);
                 out.u8(isCommitted ? 1 : 0);
@@ -80,9 +80,9 @@ public final class StrongCodec {
         switch (condition) {
             case Condition.Always _ -> out.u8(ALWAYS);
             case Condition.Absent _ -> out.u8(IF_ABSENT);
-            case Condition.Unchanged(Version since) -> {
+            case Condition.Unchanged(Version version) -> {
                 out.u8(IF_UNCHANGED);
-                RegisterCodec.encode(out, since);
+                RegisterCodec.encode(out, version);
             }
         }
     }
@@ -93,9 +93,10 @@ public final class StrongCodec {
             case READ -> StrongRequest.Read.READ;
             case CHANGE -> decodeChange(in);
             case INTEND ->
-                    new StrongRequest.Intend(RegisterCodec.decodeIntent(in), decodeCondition(in));
+                    new StrongRequest.PlaceIntent(
+                            RegisterCodec.decodeIntent(in), decodeCondition(in));
             case RESOLVE ->
-                    new StrongRequest.Resolve(RegisterCodec.decodeVersion(in), in.u8() != 0);
+                    new StrongRequest.ResolveIntent(RegisterCodec.decodeVersion(in), in.u8() != 0);
             case INSPECT -> StrongRequest.Inspect.INSPECT;
             default -> throw new MalformedException("an action of the unknown kind " + kind);
         };
@@ -123,7 +124,7 @@ public final class StrongCodec {
     public static void encode(Output out, StrongOutcome outcome) {
         switch (outcome) {
             case StrongOutcome.Unresolved(RegisterState state, Epoch epoch) -> {
-                out.u8(SEEN);
+                out.u8(UNRESOLVED);
                 RegisterCodec.encode(out, state);
                 out.varint(epoch.value());
             }
@@ -135,11 +136,11 @@ public final class StrongCodec {
             case StrongOutcome.Absent _ -> out.u8(ABSENT);
             case StrongOutcome.IdInUse _ -> out.u8(ID_IN_USE);
             case StrongOutcome.Changed(Version version) -> encode(out, CHANGED, version);
-            case StrongOutcome.ConditionFailed(Version present) ->
-                    encode(out, CONDITION_FAILED, present);
-            case StrongOutcome.Fenced(FencingToken by) -> {
+            case StrongOutcome.ConditionFailed(Version currentVersion) ->
+                    encode(out, CONDITION_FAILED, currentVersion);
+            case StrongOutcome.Fenced(FencingToken recordedToken) -> {
                 out.u8(FENCED);
-                RegisterCodec.encode(out, by);
+                RegisterCodec.encode(out, recordedToken);
             }
             case Failure failure -> {
                 out.u8(FAILED);
@@ -166,7 +167,7 @@ public final class StrongCodec {
                 }
                 throw new MalformedException("a tombstone that was found");
             }
-            case SEEN ->
+            case UNRESOLVED ->
                     new StrongOutcome.Unresolved(
                             RegisterCodec.decodeState(in), new Epoch(in.varint()));
             case ABSENT -> StrongOutcome.Absent.ABSENT;
@@ -175,11 +176,11 @@ public final class StrongCodec {
             case CONDITION_FAILED -> new StrongOutcome.ConditionFailed(decodeVersion(in));
             case FAILED -> OutcomeCodec.decode(in) instanceof Failure failure ? failure : null;
             case FENCED -> {
-                FencingToken by = RegisterCodec.decodeFence(in);
-                if (by == null) {
+                FencingToken recordedToken = RegisterCodec.decodeFencingToken(in);
+                if (recordedToken == null) {
                     throw new MalformedException("a refusal by no lock");
                 }
-                yield new StrongOutcome.Fenced(by);
+                yield new StrongOutcome.Fenced(recordedToken);
             }
             default -> null;
         };

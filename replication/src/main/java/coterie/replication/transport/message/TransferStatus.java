@@ -18,21 +18,21 @@ import java.util.List;
  * @param handoversLeft partitions with records that this node no longer owns, and hints for former
  *     members, that the new owners are not yet known to hold
  * @param dropsLeft partitions with records that the node no longer owns and has not yet dropped
- * @param keysDone keys that were fetched since the change began
- * @param bytesDone the size of those keys' records
- * @param running the fetches in progress, at most {@value #MAX_RUNNING} per node
+ * @param keysFetched keys that were fetched since the change began
+ * @param bytesFetched the size of those keys' records
+ * @param running the fetches in progress, at most {@value #MAX_LISTED_TRANSFERS} per node
  */
 public record TransferStatus(
         Epoch epoch,
         int fetchesLeft,
         int handoversLeft,
         int dropsLeft,
-        long keysDone,
-        long bytesDone,
-        List<Running> running) {
+        long keysFetched,
+        long bytesFetched,
+        List<RunningTransfer> running) {
 
     /** The most transfers of a shard, or of a node, that are told of. */
-    public static final int MAX_RUNNING = 16;
+    public static final int MAX_LISTED_TRANSFERS = 16;
 
     private static final int MIN_RUNNING_BYTES = 8;
 
@@ -45,11 +45,11 @@ public record TransferStatus(
      *
      * @param from the source
      * @param to the destination
-     * @param keysSent the keys received so far
+     * @param keysTransferred the keys received so far
      * @param keysTotal the total number of keys, as far as it is known
      */
-    public record Running(
-            PartitionId partition, NodeId from, NodeId to, long keysSent, long keysTotal) {}
+    public record RunningTransfer(
+            PartitionId partition, NodeId from, NodeId to, long keysTransferred, long keysTotal) {}
 
     /**
      * Both together.
@@ -58,28 +58,40 @@ public record TransferStatus(
      * @param maxRunning so many of what is being fetched are told of at most
      */
     public TransferStatus plus(TransferStatus other, int maxRunning) {
-        List<Running> both = new ArrayList<>(running);
-        both.addAll(other.running);
+        List<RunningTransfer> combined = new ArrayList<>(running);
+        combined.addAll(other.running);
         return new TransferStatus(
                 epoch,
                 fetchesLeft + other.fetchesLeft,
                 handoversLeft + other.handoversLeft,
                 dropsLeft + other.dropsLeft,
-                keysDone + other.keysDone,
-                bytesDone + other.bytesDone,
-                both.subList(0, Math.min(both.size(), maxRunning)));
+                keysFetched + other.keysFetched,
+                bytesFetched + other.bytesFetched,
+                combined.subList(0, Math.min(combined.size(), maxRunning)));
     }
 
     /** The same with so many more replicas to be made, of which nobody has told. */
-    public TransferStatus plusFetches(int more) {
+    public TransferStatus plusFetches(int count) {
         return new TransferStatus(
-                epoch, fetchesLeft + more, handoversLeft, dropsLeft, keysDone, bytesDone, running);
+                epoch,
+                fetchesLeft + count,
+                handoversLeft,
+                dropsLeft,
+                keysFetched,
+                bytesFetched,
+                running);
     }
 
     /** The same, where no hints are left to be handed over. */
-    public TransferStatus withoutHints() {
+    public TransferStatus withoutHintHandover() {
         return new TransferStatus(
-                epoch, fetchesLeft, handoversLeft - 1, dropsLeft, keysDone, bytesDone, running);
+                epoch,
+                fetchesLeft,
+                handoversLeft - 1,
+                dropsLeft,
+                keysFetched,
+                bytesFetched,
+                running);
     }
 
     /** Of a shard that has nothing to do. */
@@ -92,33 +104,34 @@ public record TransferStatus(
         out.u32(fetchesLeft);
         out.u32(handoversLeft);
         out.u32(dropsLeft);
-        out.u64(keysDone);
-        out.u64(bytesDone);
+        out.u64(keysFetched);
+        out.u64(bytesFetched);
         out.varint(running.size());
-        for (Running one : running) {
-            out.u16(one.partition().value());
-            MessageFields.putNode(out, one.from());
-            MessageFields.putNode(out, one.to());
-            out.varint(one.keysSent());
-            out.varint(one.keysTotal());
+        for (RunningTransfer transfer : running) {
+            out.u16(transfer.partition().value());
+            MessageFields.putNode(out, transfer.from());
+            MessageFields.putNode(out, transfer.to());
+            out.varint(transfer.keysTransferred());
+            out.varint(transfer.keysTotal());
         }
     }
 
     static TransferStatus decode(Epoch epoch, int maxRunning, Input in) throws MalformedException {
-        int fetchesLeft = MessageFields.count(in);
-        int handoversLeft = MessageFields.count(in);
-        int dropsLeft = MessageFields.count(in);
-        long keysDone = in.u64();
-        long bytesDone = in.u64();
-        int count = MessageFields.atMost(maxRunning, in.count(MIN_RUNNING_BYTES), "transfers");
-        List<Running> running = new ArrayList<>(count);
+        int fetchesLeft = MessageFields.readNonNegativeInt(in);
+        int handoversLeft = MessageFields.readNonNegativeInt(in);
+        int dropsLeft = MessageFields.readNonNegativeInt(in);
+        long keysFetched = in.u64();
+        long bytesFetched = in.u64();
+        int count =
+                MessageFields.requireAtMost(maxRunning, in.count(MIN_RUNNING_BYTES), "transfers");
+        List<RunningTransfer> running = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            PartitionId partition = MessageFields.partition(in);
-            NodeId from = MessageFields.node(in);
-            NodeId to = MessageFields.node(in);
-            running.add(new Running(partition, from, to, in.varint(), in.varint()));
+            PartitionId partition = MessageFields.readPartition(in);
+            NodeId from = MessageFields.readNode(in);
+            NodeId to = MessageFields.readNode(in);
+            running.add(new RunningTransfer(partition, from, to, in.varint(), in.varint()));
         }
         return new TransferStatus(
-                epoch, fetchesLeft, handoversLeft, dropsLeft, keysDone, bytesDone, running);
+                epoch, fetchesLeft, handoversLeft, dropsLeft, keysFetched, bytesFetched, running);
     }
 }

@@ -10,7 +10,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -32,7 +32,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
     }
 
     @Override
-    default NodeId replica(NodeId receiver) {
+    default NodeId targetReplica(NodeId receiver) {
         return receiver;
     }
 
@@ -48,7 +48,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             long id,
             Epoch epoch,
             Key key,
-            SharedRecord record,
+            ReplicatedRecord record,
             @Nullable NodeId hintFor,
             int timeoutMillis)
             implements WriteRequest<PeerReply.Stored> {
@@ -57,13 +57,13 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         private static final int AS_HINT = 1;
 
         @Override
-        public NodeId replica(NodeId receiver) {
+        public NodeId targetReplica(NodeId receiver) {
             return hintFor == null ? receiver : hintFor;
         }
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
@@ -79,7 +79,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         @Override
         public void encode(Output out) {
             MessageFields.putKey(out, key);
-            out.u8(record.copies());
+            out.u8(record.replicaCount());
             out.u32(timeoutMillis);
             out.u8(hintFor != null ? AS_HINT : 0);
             if (hintFor != null) {
@@ -89,11 +89,12 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         }
 
         static Replicate decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = MessageFields.key(in);
-            int copies = MessageFields.copies(in);
-            int timeoutMillis = MessageFields.count(in);
-            NodeId hintFor = (in.u8() & AS_HINT) != 0 ? MessageFields.node(in) : null;
-            SharedRecord record = new SharedRecord(VersionCodec.decodeSiblings(in), copies);
+            Key key = MessageFields.readKey(in);
+            int replicaCount = MessageFields.readReplicaCount(in);
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
+            NodeId hintFor = (in.u8() & AS_HINT) != 0 ? MessageFields.readNode(in) : null;
+            ReplicatedRecord record =
+                    new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount);
             return new Replicate(id, epoch, key, record, hintFor, timeoutMillis);
         }
     }
@@ -103,14 +104,14 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
      * one, it rejects the request as unsupported and is sent the whole record.
      */
     record ReplicateDelta(
-            long id, Epoch epoch, Key key, SiblingsDelta delta, int copies, int timeoutMillis)
+            long id, Epoch epoch, Key key, SiblingsDelta delta, int replicaCount, int timeoutMillis)
             implements WriteRequest<PeerReply.Stored> {
 
         static final int KIND = 0x0B;
 
         @Override
-        public Timing timing() {
-            return Timing.PROMPT;
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
         }
 
         @Override
@@ -126,36 +127,36 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         @Override
         public void encode(Output out) {
             MessageFields.putKey(out, key);
-            out.u8(copies);
+            out.u8(replicaCount);
             out.u32(timeoutMillis);
             VersionCodec.encodeOmitted(out, delta);
-            VersionCodec.encode(out, delta.outline());
+            VersionCodec.encode(out, delta.partialSiblings());
         }
 
         static ReplicateDelta decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = MessageFields.key(in);
-            int copies = MessageFields.copies(in);
-            int timeoutMillis = MessageFields.count(in);
+            Key key = MessageFields.readKey(in);
+            int replicaCount = MessageFields.readReplicaCount(in);
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
             BitSet omitted = VersionCodec.decodeOmitted(in);
             SiblingsDelta delta = new SiblingsDelta(VersionCodec.decodeSiblings(in), omitted);
-            return new ReplicateDelta(id, epoch, key, delta, copies, timeoutMillis);
+            return new ReplicateDelta(id, epoch, key, delta, replicaCount, timeoutMillis);
         }
     }
 
     /**
-     * Brings a replica what was kept for it as a hint. Answered by {@link PeerReply.Delivered} once
-     * it is durable there.
+     * Brings a replica what was kept for it as a hint. Answered by {@link PeerReply.HintDelivered}
+     * once it is durable there.
      *
      * @param timeoutMillis after which nobody waits for the answer any more
      */
-    record Deliver(long id, Epoch epoch, Key key, SharedRecord record, int timeoutMillis)
-            implements WriteRequest<PeerReply.Delivered> {
+    record DeliverHint(long id, Epoch epoch, Key key, ReplicatedRecord record, int timeoutMillis)
+            implements WriteRequest<PeerReply.HintDelivered> {
 
         static final int KIND = 0x06;
 
         @Override
-        public Class<PeerReply.Delivered> replyType() {
-            return PeerReply.Delivered.class;
+        public Class<PeerReply.HintDelivered> replyType() {
+            return PeerReply.HintDelivered.class;
         }
 
         @Override
@@ -166,45 +167,46 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         @Override
         public void encode(Output out) {
             MessageFields.putKey(out, key);
-            out.u8(record.copies());
+            out.u8(record.replicaCount());
             out.u32(timeoutMillis);
             VersionCodec.encode(out, record.siblings());
         }
 
-        static Deliver decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = MessageFields.key(in);
-            int copies = MessageFields.copies(in);
-            int timeoutMillis = MessageFields.count(in);
-            SharedRecord record = new SharedRecord(VersionCodec.decodeSiblings(in), copies);
-            return new Deliver(id, epoch, key, record, timeoutMillis);
+        static DeliverHint decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.readKey(in);
+            int replicaCount = MessageFields.readReplicaCount(in);
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
+            ReplicatedRecord record =
+                    new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount);
+            return new DeliverHint(id, epoch, key, record, timeoutMillis);
         }
     }
 
     /**
-     * Asks a replica to coordinate a client's write. Answered by {@link PeerReply.Forwarded}; a
+     * Asks a replica to coordinate a client's write. Answered by {@link PeerReply.ForwardReply}; a
      * duplicate, known by sender and id, gets the first one's answer.
      *
-     * @param seen the client's context, or null for none
+     * @param context the client's context, or null for none
      * @param latestMillis the greatest write time that the client has seen, or null for none
-     * @param terms how many replicas shall hold it, and how many must acknowledge
+     * @param quorum how many replicas shall hold it, and how many must acknowledge
      * @param timeoutMillis what is left of the client's time
      */
     record ForwardWrite(
             long id,
             Epoch epoch,
             Key key,
-            @Nullable CausalContext seen,
+            @Nullable CausalContext context,
             @Nullable Long latestMillis,
             KeyWrite action,
-            QuorumSpec terms,
+            QuorumSpec quorum,
             int timeoutMillis,
             boolean isTraced)
-            implements WriteRequest<PeerReply.Forwarded> {
+            implements WriteRequest<PeerReply.ForwardReply> {
 
         static final int KIND = 0x03;
         private static final int WITH_CONTEXT = 1;
         private static final int SLOPPY = 2;
-        private static final int TIMED = 4;
+        private static final int WITH_TIMESTAMP = 4;
         private static final int SESSION = 8;
         private static final int TRACED = 16;
 
@@ -213,25 +215,25 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                 long id,
                 Epoch epoch,
                 Key key,
-                @Nullable CausalContext seen,
+                @Nullable CausalContext context,
                 Value value,
-                QuorumSpec terms,
+                QuorumSpec quorum,
                 int timeoutMillis) {
             this(
                     id,
                     epoch,
                     key,
-                    seen,
+                    context,
                     null,
                     new KeyWrite.Store(value),
-                    terms,
+                    quorum,
                     timeoutMillis,
                     false);
         }
 
         @Override
-        public Class<PeerReply.Forwarded> replyType() {
-            return PeerReply.Forwarded.class;
+        public Class<PeerReply.ForwardReply> replyType() {
+            return PeerReply.ForwardReply.class;
         }
 
         @Override
@@ -243,38 +245,38 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         public void encode(Output out) {
             MessageFields.putKey(out, key);
             out.u8(
-                    (seen != null ? WITH_CONTEXT : 0)
-                            | (terms.isSloppy() ? SLOPPY : 0)
-                            | (latestMillis != null ? TIMED : 0)
-                            | (terms.kind() == Quorum.Kind.SESSION ? SESSION : 0)
+                    (context != null ? WITH_CONTEXT : 0)
+                            | (quorum.isSloppy() ? SLOPPY : 0)
+                            | (latestMillis != null ? WITH_TIMESTAMP : 0)
+                            | (quorum.kind() == Quorum.Kind.SESSION ? SESSION : 0)
                             | (isTraced ? TRACED : 0));
-            out.u8(terms.n());
-            MessageFields.putRequired(out, terms.count());
+            out.u8(quorum.n());
+            MessageFields.putQuorumSize(out, quorum.count());
             out.u32(timeoutMillis);
-            if (seen != null) {
-                VersionCodec.encode(out, seen);
+            if (context != null) {
+                VersionCodec.encode(out, context);
             }
             KeyWriteCodec.encode(out, action);
             if (latestMillis != null) {
                 out.u64(latestMillis);
             }
-            if (terms.kind() == Quorum.Kind.SESSION) {
-                out.u16(terms.earlierN().bits());
+            if (quorum.kind() == Quorum.Kind.SESSION) {
+                out.u16(quorum.earlierN().bits());
             }
         }
 
         static ForwardWrite decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = MessageFields.key(in);
+            Key key = MessageFields.readKey(in);
             int flags = in.u8();
-            int n = MessageFields.copies(in);
-            ReplicaCount count = MessageFields.required(in, n);
-            int timeoutMillis = MessageFields.count(in);
-            CausalContext seen =
+            int n = MessageFields.readReplicaCount(in);
+            ReplicaCount count = MessageFields.readQuorumSize(in, n);
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
+            CausalContext context =
                     (flags & WITH_CONTEXT) != 0 ? VersionCodec.decodeContext(in) : null;
             Quorum.Kind kind = (flags & SLOPPY) != 0 ? Quorum.Kind.SLOPPY : Quorum.Kind.STRICT;
             KeyWrite action = KeyWriteCodec.decode(in);
-            Long latestMillis = (flags & TIMED) != 0 ? in.u64() : null;
-            QuorumSpec terms =
+            Long latestMillis = (flags & WITH_TIMESTAMP) != 0 ? in.u64() : null;
+            QuorumSpec quorum =
                     (flags & SESSION) == 0
                             ? new QuorumSpec(n, count, kind)
                             : new QuorumSpec(
@@ -286,10 +288,10 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     id,
                     epoch,
                     key,
-                    seen,
+                    context,
                     latestMillis,
                     action,
-                    terms,
+                    quorum,
                     timeoutMillis,
                     (flags & TRACED) != 0);
         }

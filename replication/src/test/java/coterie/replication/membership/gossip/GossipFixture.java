@@ -21,7 +21,7 @@ final class GossipFixture implements GossipPort, GossipListener {
 
     final List<Sent> sent = new ArrayList<>();
     final List<Event> events = new ArrayList<>();
-    final List<String> heard = new ArrayList<>();
+    final List<String> notifications = new ArrayList<>();
     private final VirtualTime time = new VirtualTime();
     private final RandomGenerator random = new SplittableRandom(7);
 
@@ -36,26 +36,27 @@ final class GossipFixture implements GossipPort, GossipListener {
         return nodes;
     }
 
-    Gossiper gossiper(int members) {
-        return new Gossiper(SELF, nodes(members), GossipSettings.every(SECOND), this, this);
+    Gossiper gossiper(int memberCount) {
+        return new Gossiper(
+                SELF, nodes(memberCount), GossipSettings.withProbeInterval(SECOND), this, this);
     }
 
-    LivenessTable standings(int members) {
+    LivenessTable livenessTable(int memberCount) {
         return new LivenessTable(
                 SELF,
-                nodes(members),
-                GossipSettings.every(SECOND),
+                nodes(memberCount),
+                GossipSettings.withProbeInterval(SECOND),
                 this,
                 this,
-                new LocalHealth(this, GossipSettings.WORST_HEALTH));
+                new LocalHealth(this, GossipSettings.MAX_HEALTH_SCORE));
     }
 
-    static Rumour suspect(NodeId member, long incarnation, NodeId by) {
-        return new Rumour(member, Rumour.State.SUSPECT, incarnation, by);
+    static Rumour suspect(NodeId member, long incarnation, NodeId accuser) {
+        return new Rumour(member, Rumour.State.SUSPECT, incarnation, accuser);
     }
 
-    static Rumour dead(NodeId member, long incarnation, NodeId by) {
-        return new Rumour(member, Rumour.State.DEAD, incarnation, by);
+    static Rumour dead(NodeId member, long incarnation, NodeId accuser) {
+        return new Rumour(member, Rumour.State.DEAD, incarnation, accuser);
     }
 
     static Gossip.Ping ping(Rumour... rumours) {
@@ -63,15 +64,15 @@ final class GossipFixture implements GossipPort, GossipListener {
     }
 
     /** Lets time pass. The clock runs over its end on the way: only differences count. */
-    void pass(long nanos) {
-        time.advance(nanos);
+    void advanceTime(long nanos) {
+        time.advanceNanos(nanos);
     }
 
     /** The last message of a kind that was sent to a peer. */
-    <T extends Gossip> T last(Class<T> kind, NodeId to) {
+    <T extends Gossip> T lastSent(Class<T> kind, NodeId to) {
         return sent.reversed().stream()
-                .filter(one -> one.to().equals(to) && kind.isInstance(one.message()))
-                .map(one -> kind.cast(one.message()))
+                .filter(entry -> entry.to().equals(to) && kind.isInstance(entry.message()))
+                .map(entry -> kind.cast(entry.message()))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("no " + kind + " to " + to + ": " + sent));
     }
@@ -86,8 +87,8 @@ final class GossipFixture implements GossipPort, GossipListener {
     }
 
     @Override
-    public void after(long delayNanos, Runnable task) {
-        time.later(delayNanos, task);
+    public void schedule(long delayNanos, Runnable task) {
+        time.schedule(delayNanos, task);
     }
 
     @Override
@@ -111,27 +112,33 @@ final class GossipFixture implements GossipPort, GossipListener {
     }
 
     @Override
-    public long oldestHintMillis() {
+    public long oldestHintAgeMillis() {
         return Gossip.Pong.NO_HINT;
     }
 
     @Override
-    public void happened(Event event) {
+    public void recordEvent(Event event) {
         events.add(event);
     }
 
     @Override
-    public void reachable(NodeId member, boolean reachable) {
-        heard.add(member + (reachable ? " back" : " lost"));
+    public void onReachabilityChanged(NodeId member, boolean reachable) {
+        notifications.add(member + (reachable ? " back" : " lost"));
     }
 
     @Override
-    public void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
-        heard.add(member + " hint " + ageMillis + " asked " + (nanos() - askedAtNanos) + " ns ago");
+    public void onOldestHintReported(NodeId member, long pingSentAtNanos, long ageMillis) {
+        notifications.add(
+                member
+                        + " hint "
+                        + ageMillis
+                        + " asked "
+                        + (nanos() - pingSentAtNanos)
+                        + " ns ago");
     }
 
     @Override
-    public void heardNewerEpoch(NodeId from, Epoch epoch) {
-        heard.add(from + " epoch " + epoch);
+    public void onNewerEpoch(NodeId from, Epoch epoch) {
+        notifications.add(from + " epoch " + epoch);
     }
 }

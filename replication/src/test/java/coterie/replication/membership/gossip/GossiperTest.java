@@ -20,206 +20,207 @@ import org.junit.jupiter.api.Test;
 
 class GossiperTest {
 
-    private final GossipFixture solo = new GossipFixture();
+    private final GossipFixture fixture = new GossipFixture();
 
     @Test
-    void refutesASuspicionFirstInTheAnswerByAHigherIncarnation() {
-        Gossiper gossiper = solo.gossiper(5);
+    void suspectedNodePutsRefutationWithHigherIncarnationFirstInItsPong() {
+        Gossiper gossiper = fixture.gossiper(5);
 
-        gossiper.received(N2, ping(suspect(SELF, 4, N3)));
+        gossiper.onMessage(N2, ping(suspect(SELF, 4, N3)));
 
-        assertThat(solo.last(Gossip.Pong.class, N2).rumours().getFirst())
+        assertThat(fixture.lastSent(Gossip.Pong.class, N2).rumours().getFirst())
                 .isEqualTo(Rumour.alive(SELF, 5));
-        assertThat(solo.events).contains(Event.SUSPICION_REFUTED, Event.LOCAL_HEALTH_LOWERED);
+        assertThat(fixture.events).contains(Event.SUSPICION_REFUTED, Event.LOCAL_HEALTH_LOWERED);
         assertThat(gossiper.healthScore()).isEqualTo(1);
     }
 
     @Test
     void refutesEachIncarnationOnce() {
-        Gossiper gossiper = solo.gossiper(5);
+        Gossiper gossiper = fixture.gossiper(5);
 
-        gossiper.received(N2, ping(suspect(SELF, 0, N3)));
-        gossiper.received(N2, ping(dead(SELF, 0, N3)));
+        gossiper.onMessage(N2, ping(suspect(SELF, 0, N3)));
+        gossiper.onMessage(N2, ping(dead(SELF, 0, N3)));
 
         assertThat(gossiper.incarnationOf(SELF)).isEqualTo(1);
-        assertThat(solo.last(Gossip.Pong.class, N2).rumours().getFirst())
+        assertThat(fixture.lastSent(Gossip.Pong.class, N2).rumours().getFirst())
                 .isEqualTo(Rumour.alive(SELF, 1));
-        assertThat(solo.events).containsOnlyOnce(Event.SUSPICION_REFUTED);
+        assertThat(fixture.events).containsOnlyOnce(Event.SUSPICION_REFUTED);
     }
 
     @Test
-    void leavesAnAccusationOfTheHighestIncarnationAlone() {
-        Gossiper gossiper = solo.gossiper(3);
+    void suspicionAtMaximumIncarnationDoesNotOverflowTheIncarnation() {
+        Gossiper gossiper = fixture.gossiper(3);
 
-        gossiper.received(N2, ping(suspect(SELF, Rumour.MAX_INCARNATION, N3)));
+        gossiper.onMessage(N2, ping(suspect(SELF, Rumour.MAX_INCARNATION, N3)));
 
         assertThat(gossiper.incarnationOf(SELF)).isLessThanOrEqualTo(Rumour.MAX_INCARNATION);
     }
 
     @Test
-    void tellsASuspectInEachPingWhatIsSaidOfIt() {
-        Gossiper gossiper = solo.gossiper(3);
-        gossiper.received(N2, ping(suspect(N3, 2, N2)));
+    void everyPingToASuspectStartsWithTheSuspicion() {
+        Gossiper gossiper = fixture.gossiper(3);
+        gossiper.onMessage(N2, ping(suspect(N3, 2, N2)));
 
         for (int i = 0; i < 50; i++) {
-            gossiper.connected(N3);
-            assertThat(solo.last(Gossip.Ping.class, N3).rumours().getFirst())
+            gossiper.onConnected(N3);
+            assertThat(fixture.lastSent(Gossip.Ping.class, N3).rumours().getFirst())
                     .isEqualTo(suspect(N3, 2, N2));
         }
     }
 
     @Test
-    void losesAMemberWithItsConnectionUntilAPingSentSinceIsAnswered() {
-        Gossiper gossiper = solo.gossiper(3);
-        gossiper.connected(N2);
-        Gossip.Ping early = solo.last(Gossip.Ping.class, N2);
-        solo.pass(1);
+    void disconnectedMemberIsUnreachableUntilItRepliesToALaterPing() {
+        Gossiper gossiper = fixture.gossiper(3);
+        gossiper.onConnected(N2);
+        Gossip.Ping pingBeforeDisconnect = fixture.lastSent(Gossip.Ping.class, N2);
+        fixture.advanceTime(1);
 
-        gossiper.disconnected(N2);
+        gossiper.onDisconnected(N2);
         assertThat(gossiper.isReachable(N2)).isFalse();
         assertThat(gossiper.stateOf(N2)).isEqualTo(Rumour.State.SUSPECT);
-        solo.pass(1);
-        gossiper.received(N2, solo.pongTo(early, Rumour.alive(N2, 1)));
+        fixture.advanceTime(1);
+        gossiper.onMessage(N2, fixture.pongTo(pingBeforeDisconnect, Rumour.alive(N2, 1)));
         assertThat(gossiper.isReachable(N2)).as("by an answer from before").isFalse();
 
-        gossiper.connected(N2);
-        gossiper.received(N2, solo.pongTo(solo.last(Gossip.Ping.class, N2)));
+        gossiper.onConnected(N2);
+        gossiper.onMessage(N2, fixture.pongTo(fixture.lastSent(Gossip.Ping.class, N2)));
         assertThat(gossiper.isReachable(N2)).isTrue();
-        assertThat(solo.heard).contains("n2 lost", "n2 back");
+        assertThat(fixture.notifications).contains("n2 lost", "n2 back");
     }
 
     @Test
-    void tellsWhenAMemberWasAskedForItsOldestHint() {
-        Gossiper gossiper = solo.gossiper(3);
-        gossiper.connected(N2);
-        solo.pass(70);
+    void pongReportsOldestHintOnceWithTheSendTimeOfItsPing() {
+        Gossiper gossiper = fixture.gossiper(3);
+        gossiper.onConnected(N2);
+        fixture.advanceTime(70);
 
-        Gossip.Pong pong = solo.pongTo(solo.last(Gossip.Ping.class, N2));
-        gossiper.received(N3, pong);
-        gossiper.received(N2, pong);
-        gossiper.received(N2, pong);
+        Gossip.Pong pong = fixture.pongTo(fixture.lastSent(Gossip.Ping.class, N2));
+        gossiper.onMessage(N3, pong);
+        gossiper.onMessage(N2, pong);
+        gossiper.onMessage(N2, pong);
 
-        assertThat(solo.heard).containsExactly("n2 hint 1234 asked 70 ns ago");
+        assertThat(fixture.notifications).containsExactly("n2 hint 1234 asked 70 ns ago");
         assertThat(gossiper.loadOf(N2)).isEqualTo(9);
         assertThat(gossiper.loadOf(N3)).isZero();
     }
 
     @Test
-    void tellsOfEachNewerRing() {
-        Gossiper gossiper = solo.gossiper(3);
+    void listenerIsNotifiedOnlyOfHigherEpochs() {
+        Gossiper gossiper = fixture.gossiper(3);
 
-        gossiper.received(N2, new Gossip.Ping(0, new Epoch(4), 0, List.of()));
-        gossiper.received(N3, new Gossip.Ping(0, new Epoch(3), 0, List.of()));
+        gossiper.onMessage(N2, new Gossip.Ping(0, new Epoch(4), 0, List.of()));
+        gossiper.onMessage(N3, new Gossip.Ping(0, new Epoch(3), 0, List.of()));
 
         assertThat(gossiper.highestEpoch()).isEqualTo(new Epoch(4));
-        assertThat(solo.heard).containsExactly("n2 epoch 4");
+        assertThat(fixture.notifications).containsExactly("n2 epoch 4");
     }
 
     @Test
-    void believesNothingOfStrangers() {
-        Gossiper gossiper = solo.gossiper(3);
-        NodeId stranger = new NodeId("stranger");
+    void rumoursAndRelayRequestsAboutUnknownNodesAreIgnored() {
+        Gossiper gossiper = fixture.gossiper(3);
+        NodeId unknownNode = new NodeId("stranger");
 
-        gossiper.received(stranger, ping(dead(stranger, 3, N2), Rumour.alive(stranger, 9)));
-        gossiper.received(N2, new Gossip.PingRequest(1, Epoch.FIRST, stranger, List.of()));
+        gossiper.onMessage(
+                unknownNode, ping(dead(unknownNode, 3, N2), Rumour.alive(unknownNode, 9)));
+        gossiper.onMessage(N2, new Gossip.PingRequest(1, Epoch.FIRST, unknownNode, List.of()));
 
-        assertThat(gossiper.stateOf(stranger)).isEqualTo(Rumour.State.ALIVE);
-        assertThat(solo.events).containsExactly(Event.RELAY_REFUSED);
-        assertThat(solo.heard).isEmpty();
+        assertThat(gossiper.stateOf(unknownNode)).isEqualTo(Rumour.State.ALIVE);
+        assertThat(fixture.events).containsExactly(Event.RELAY_REFUSED);
+        assertThat(fixture.notifications).isEmpty();
     }
 
     @Test
-    void takesNoAnswerOfOneWhoIsGoneAndBlamesNobodyForItsSilence() {
-        GossipFixture solo = new GossipFixture();
-        Gossiper gossiper = solo.gossiper(3);
-        gossiper.disconnected(N2);
-        gossiper.connected(N2);
-        Gossip.Ping ping = solo.last(Gossip.Ping.class, N2);
+    void removedMemberIsIgnoredAndItsPendingProbeDoesNotAffectLocalHealth() {
+        GossipFixture fixture = new GossipFixture();
+        Gossiper gossiper = fixture.gossiper(3);
+        gossiper.onDisconnected(N2);
+        gossiper.onConnected(N2);
+        Gossip.Ping ping = fixture.lastSent(Gossip.Ping.class, N2);
         gossiper.start();
-        solo.pass(SECOND + SECOND / 4); // it has begun to probe somebody
-        gossiper.membersAre(List.of(GossipFixture.SELF));
-        solo.heard.clear();
-        solo.sent.clear();
-        gossiper.received(N2, solo.pongTo(ping));
-        gossiper.disconnected(N2);
-        gossiper.connected(N2);
-        solo.pass(60 * SECOND);
-        assertThat(solo.heard).isEmpty();
-        assertThat(solo.sent).isEmpty();
+        fixture.advanceTime(SECOND + SECOND / 4); // it has begun to probe somebody
+        gossiper.setMembers(List.of(GossipFixture.SELF));
+        fixture.notifications.clear();
+        fixture.sent.clear();
+        gossiper.onMessage(N2, fixture.pongTo(ping));
+        gossiper.onDisconnected(N2);
+        gossiper.onConnected(N2);
+        fixture.advanceTime(60 * SECOND);
+        assertThat(fixture.notifications).isEmpty();
+        assertThat(fixture.sent).isEmpty();
         assertThat(gossiper.healthScore()).isZero();
         assertThat(gossiper.isReachable(N2)).isTrue();
 
-        gossiper.membersAre(GossipFixture.nodes(2));
-        solo.pass(2 * SECOND);
-        assertThat(solo.last(Gossip.Ping.class, N2)).isNotNull();
+        gossiper.setMembers(GossipFixture.nodes(2));
+        fixture.advanceTime(2 * SECOND);
+        assertThat(fixture.lastSent(Gossip.Ping.class, N2)).isNotNull();
     }
 
     @Test
-    void probesForOthersAndSaysSoIfItGetsNoAnswerAndAgainIfItDoes() {
-        Gossiper gossiper = solo.gossiper(3);
+    void relayReportsFailureOnTimeoutAndSuccessOnALatePong() {
+        Gossiper gossiper = fixture.gossiper(3);
 
-        gossiper.received(N2, new Gossip.PingRequest(77, Epoch.FIRST, N3, List.of()));
-        Gossip.Ping ping = solo.last(Gossip.Ping.class, N3);
-        solo.pass(SECOND * 2 / 5 - 1);
-        assertThat(solo.sent).hasSize(1);
-        solo.pass(1);
-        assertThat(solo.last(Gossip.Relayed.class, N2).reached()).isFalse();
-        gossiper.received(N3, solo.pongTo(ping));
+        gossiper.onMessage(N2, new Gossip.PingRequest(77, Epoch.FIRST, N3, List.of()));
+        Gossip.Ping ping = fixture.lastSent(Gossip.Ping.class, N3);
+        fixture.advanceTime(SECOND * 2 / 5 - 1);
+        assertThat(fixture.sent).hasSize(1);
+        fixture.advanceTime(1);
+        assertThat(fixture.lastSent(Gossip.PingResult.class, N2).reached()).isFalse();
+        gossiper.onMessage(N3, fixture.pongTo(ping));
 
-        Gossip.Relayed relayed = solo.last(Gossip.Relayed.class, N2);
+        Gossip.PingResult relayed = fixture.lastSent(Gossip.PingResult.class, N2);
         assertThat(relayed.reached()).isTrue();
         assertThat(relayed.id()).isEqualTo(77);
     }
 
     @Test
-    void relaysNoMorePingsThanItMayHaveOpen() {
-        Gossiper gossiper = solo.gossiper(3);
-        for (int i = 0; i <= PendingPings.LIMIT; i++) {
-            gossiper.received(N2, new Gossip.PingRequest(i, Epoch.FIRST, N3, List.of()));
+    void relayRequestIsRejectedWhileTooManyPingsArePending() {
+        Gossiper gossiper = fixture.gossiper(3);
+        for (int i = 0; i <= PendingPings.MAX_PENDING; i++) {
+            gossiper.onMessage(N2, new Gossip.PingRequest(i, Epoch.FIRST, N3, List.of()));
         }
-        assertThat(solo.events.stream().filter(Event.PROBE_RELAYED::equals))
-                .hasSize(PendingPings.LIMIT);
-        assertThat(solo.events).containsOnlyOnce(Event.RELAY_REFUSED);
+        assertThat(fixture.events.stream().filter(Event.PROBE_RELAYED::equals))
+                .hasSize(PendingPings.MAX_PENDING);
+        assertThat(fixture.events).containsOnlyOnce(Event.RELAY_REFUSED);
 
-        solo.pass(10 * SECOND);
-        gossiper.received(N2, new Gossip.PingRequest(1, Epoch.FIRST, N3, List.of()));
-        assertThat(solo.events).containsOnlyOnce(Event.RELAY_REFUSED);
+        fixture.advanceTime(10 * SECOND);
+        gossiper.onMessage(N2, new Gossip.PingRequest(1, Epoch.FIRST, N3, List.of()));
+        assertThat(fixture.events).containsOnlyOnce(Event.RELAY_REFUSED);
     }
 
     @Test
-    void comparesByDigestFirstAndBringsBothToTheSame() {
-        Gossiper one = solo.gossiper(4);
-        Gossiper other = solo.gossiper(4);
-        one.received(N2, ping(dead(N3, 2, N2)));
-        other.received(N2, ping(Rumour.alive(N2, 5)));
+    void pushPullSendsDigestFirstAndThenReconcilesBothNodes() {
+        Gossiper initiator = fixture.gossiper(4);
+        Gossiper responder = fixture.gossiper(4);
+        initiator.onMessage(N2, ping(dead(N3, 2, N2)));
+        responder.onMessage(N2, ping(Rumour.alive(N2, 5)));
 
-        one.start();
-        while (solo.sent.stream().noneMatch(it -> it.message() instanceof Gossip.PushPull)) {
-            solo.pass(SECOND / 10);
+        initiator.start();
+        while (fixture.sent.stream().noneMatch(sent -> sent.message() instanceof Gossip.PushPull)) {
+            fixture.advanceTime(SECOND / 10);
         }
-        Gossip.PushPull first = push();
+        Gossip.PushPull first = lastPushPull();
         assertThat(first.states()).isEmpty();
-        other.received(SELF, first);
-        one.received(N2, pulled());
-        assertThat(push().states()).contains(dead(N3, 2, N2), Rumour.alive(N2, 5));
-        other.received(SELF, push());
+        responder.onMessage(SELF, first);
+        initiator.onMessage(N2, lastPushPullReply());
+        assertThat(lastPushPull().states()).contains(dead(N3, 2, N2), Rumour.alive(N2, 5));
+        responder.onMessage(SELF, lastPushPull());
 
-        assertThat(pulled().states()).isEmpty();
-        assertThat(other.stateOf(N3)).isEqualTo(Rumour.State.DEAD);
-        assertThat(one.incarnationOf(N2)).isEqualTo(5);
+        assertThat(lastPushPullReply().states()).isEmpty();
+        assertThat(responder.stateOf(N3)).isEqualTo(Rumour.State.DEAD);
+        assertThat(initiator.incarnationOf(N2)).isEqualTo(5);
     }
 
-    private Gossip.PushPull push() {
-        return newest(Gossip.PushPull.class);
+    private Gossip.PushPull lastPushPull() {
+        return lastSent(Gossip.PushPull.class);
     }
 
-    private Gossip.PushPulled pulled() {
-        return newest(Gossip.PushPulled.class);
+    private Gossip.PushPullReply lastPushPullReply() {
+        return lastSent(Gossip.PushPullReply.class);
     }
 
-    private <T extends Gossip> T newest(Class<T> kind) {
+    private <T extends Gossip> T lastSent(Class<T> kind) {
         List<T> found = new ArrayList<>();
-        solo.sent.stream()
+        fixture.sent.stream()
                 .map(GossipFixture.Sent::message)
                 .filter(kind::isInstance)
                 .map(kind::cast)

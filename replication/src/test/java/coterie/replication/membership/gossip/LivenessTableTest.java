@@ -23,32 +23,33 @@ class LivenessTableTest {
     private static final Gen<Rumour> RUMOURS =
             random -> {
                 NodeId member = new NodeId("n" + random.nextInt(2, 6));
-                State state = Gen.oneOf(List.of(State.values())).from(random);
-                NodeId by = state == State.ALIVE ? member : new NodeId("n" + random.nextInt(2, 6));
-                return new Rumour(member, state, random.nextLong(4), by);
+                State state = Gen.oneOf(List.of(State.values())).generate(random);
+                NodeId reporter =
+                        state == State.ALIVE ? member : new NodeId("n" + random.nextInt(2, 6));
+                return new Rumour(member, state, random.nextLong(4), reporter);
             };
 
-    private static State state(LivenessTable standings, NodeId member) {
-        MemberLiveness standing = standings.of(member);
-        return standing == null ? State.ALIVE : standing.rumour().state();
+    private static State state(LivenessTable table, NodeId member) {
+        MemberLiveness liveness = table.get(member);
+        return liveness == null ? State.ALIVE : liveness.rumour().state();
     }
 
     @Test
-    void believeTheSameWhateverTheOrderAndHoweverOftenTheyHear() {
+    void digestIsIndependentOfRumourOrderAndDuplicates() {
         Property.forAll(
                 2_000,
                 random -> random,
                 random -> {
-                    List<Rumour> rumours = Gen.lists(RUMOURS, 0, 20).from(random);
-                    LivenessTable one = new GossipFixture().standings(5);
-                    LivenessTable other = new GossipFixture().standings(5);
-                    rumours.forEach(one::hear);
-                    shuffledWithDoubles(rumours, random).forEach(other::hear);
-                    assertThat(other.digest()).isEqualTo(one.digest());
+                    List<Rumour> rumours = Gen.lists(RUMOURS, 0, 20).generate(random);
+                    LivenessTable inOrder = new GossipFixture().livenessTable(5);
+                    LivenessTable reordered = new GossipFixture().livenessTable(5);
+                    rumours.forEach(inOrder::apply);
+                    shuffledWithDuplicates(rumours, random).forEach(reordered::apply);
+                    assertThat(reordered.digest()).isEqualTo(inOrder.digest());
                 });
     }
 
-    private static List<Rumour> shuffledWithDoubles(
+    private static List<Rumour> shuffledWithDuplicates(
             List<Rumour> rumours, SplittableGenerator random) {
         List<Rumour> shuffled = new ArrayList<>();
         for (Rumour rumour : rumours) {
@@ -60,78 +61,78 @@ class LivenessTableTest {
     }
 
     @Test
-    void letASuspicionOfOneWhoIsGoneRunOutWithoutAWord() {
-        GossipFixture solo = new GossipFixture();
-        LivenessTable standings = solo.standings(5);
-        standings.hear(suspect(N2, 0, N3));
-        standings.hear(dead(N3, 0, N2));
-        standings.membersAre(List.of(new NodeId("n1"), new NodeId("n4"), new NodeId("n6")));
-        standings.hear(dead(N2, 1, N3));
-        standings.hear(suspect(new NodeId("n6"), 0, N3));
-        solo.heard.clear();
-        solo.pass(3 * SECOND);
-        assertThat(solo.heard).isEmpty();
-        assertThat(standings.of(N2)).isNull();
-        assertThat(standings.dead()).isEmpty();
-        assertThat(standings.states()).containsExactly(suspect(new NodeId("n6"), 0, N3));
-        solo.pass(60 * SECOND);
-        assertThat(solo.heard).containsExactly("n6 lost");
+    void suspicionOfRemovedMemberExpiresWithoutNotification() {
+        GossipFixture fixture = new GossipFixture();
+        LivenessTable table = fixture.livenessTable(5);
+        table.apply(suspect(N2, 0, N3));
+        table.apply(dead(N3, 0, N2));
+        table.setMembers(List.of(new NodeId("n1"), new NodeId("n4"), new NodeId("n6")));
+        table.apply(dead(N2, 1, N3));
+        table.apply(suspect(new NodeId("n6"), 0, N3));
+        fixture.notifications.clear();
+        fixture.advanceTime(3 * SECOND);
+        assertThat(fixture.notifications).isEmpty();
+        assertThat(table.get(N2)).isNull();
+        assertThat(table.deadMembers()).isEmpty();
+        assertThat(table.nonInitialStates()).containsExactly(suspect(new NodeId("n6"), 0, N3));
+        fixture.advanceTime(60 * SECOND);
+        assertThat(fixture.notifications).containsExactly("n6 lost");
     }
 
     @Test
-    void takeTheHigherIncarnationAndOfTheSameTheWorse() {
-        LivenessTable standings = new GossipFixture().standings(5);
-        standings.hear(suspect(N2, 0, N3));
-        assertThat(state(standings, N2)).isEqualTo(State.SUSPECT);
-        standings.hear(Rumour.alive(N2, 0));
-        assertThat(state(standings, N2)).isEqualTo(State.SUSPECT);
-        standings.hear(Rumour.alive(N2, 1));
-        assertThat(state(standings, N2)).isEqualTo(State.ALIVE);
-        standings.hear(dead(N2, 0, N3));
-        assertThat(state(standings, N2)).isEqualTo(State.ALIVE);
-        standings.hear(dead(N2, 1, N3));
-        assertThat(state(standings, N2)).isEqualTo(State.DEAD);
-        standings.hear(suspect(N2, 1, N3));
-        assertThat(state(standings, N2)).isEqualTo(State.DEAD);
-        standings.hear(Rumour.alive(N2, 2));
-        assertThat(state(standings, N2)).isEqualTo(State.ALIVE);
+    void higherIncarnationWinsAndWorseStateBreaksTies() {
+        LivenessTable table = new GossipFixture().livenessTable(5);
+        table.apply(suspect(N2, 0, N3));
+        assertThat(state(table, N2)).isEqualTo(State.SUSPECT);
+        table.apply(Rumour.alive(N2, 0));
+        assertThat(state(table, N2)).isEqualTo(State.SUSPECT);
+        table.apply(Rumour.alive(N2, 1));
+        assertThat(state(table, N2)).isEqualTo(State.ALIVE);
+        table.apply(dead(N2, 0, N3));
+        assertThat(state(table, N2)).isEqualTo(State.ALIVE);
+        table.apply(dead(N2, 1, N3));
+        assertThat(state(table, N2)).isEqualTo(State.DEAD);
+        table.apply(suspect(N2, 1, N3));
+        assertThat(state(table, N2)).isEqualTo(State.DEAD);
+        table.apply(Rumour.alive(N2, 2));
+        assertThat(state(table, N2)).isEqualTo(State.ALIVE);
     }
 
     @Test
-    void letASuspicionThatNobodyRefutesBecomeADeathAndSoonerIfOthersConfirmIt() {
-        GossipFixture alone = new GossipFixture();
+    void unrefutedSuspectIsDeclaredDeadSoonerWithConfirmations() {
+        GossipFixture unconfirmed = new GossipFixture();
         GossipFixture confirmed = new GossipFixture();
-        LivenessTable one = alone.standings(10);
-        LivenessTable other = confirmed.standings(10);
-        one.hear(suspect(N2, 0, N3));
-        other.hear(suspect(N2, 0, N3));
-        other.hear(suspect(N2, 0, new NodeId("n4")));
-        other.hear(suspect(N2, 0, new NodeId("n4")));
-        other.hear(suspect(N2, 0, new NodeId("n5")));
+        LivenessTable unconfirmedTable = unconfirmed.livenessTable(10);
+        LivenessTable confirmedTable = confirmed.livenessTable(10);
+        unconfirmedTable.apply(suspect(N2, 0, N3));
+        confirmedTable.apply(suspect(N2, 0, N3));
+        confirmedTable.apply(suspect(N2, 0, new NodeId("n4")));
+        confirmedTable.apply(suspect(N2, 0, new NodeId("n4")));
+        confirmedTable.apply(suspect(N2, 0, new NodeId("n5")));
 
-        confirmed.pass(4 * SECOND - 1);
-        assertThat(state(other, N2)).isEqualTo(State.SUSPECT);
-        confirmed.pass(1);
-        assertThat(state(other, N2)).isEqualTo(State.DEAD);
-        assertThat(confirmed.heard).containsExactly("n2 lost");
+        confirmed.advanceTime(4 * SECOND - 1);
+        assertThat(state(confirmedTable, N2)).isEqualTo(State.SUSPECT);
+        confirmed.advanceTime(1);
+        assertThat(state(confirmedTable, N2)).isEqualTo(State.DEAD);
+        assertThat(confirmed.notifications).containsExactly("n2 lost");
         assertThat(confirmed.events.stream().filter(Event.SUSPICION_CONFIRMED::equals)).hasSize(2);
 
-        alone.pass(16 * SECOND - 1);
-        assertThat(state(one, N2)).isEqualTo(State.SUSPECT);
-        alone.pass(1);
-        assertThat(state(one, N2)).isEqualTo(State.DEAD);
+        unconfirmed.advanceTime(16 * SECOND - 1);
+        assertThat(state(unconfirmedTable, N2)).isEqualTo(State.SUSPECT);
+        unconfirmed.advanceTime(1);
+        assertThat(state(unconfirmedTable, N2)).isEqualTo(State.DEAD);
     }
 
     @Test
-    void forgetASuspicionThatWasRefuted() {
-        GossipFixture solo = new GossipFixture();
-        LivenessTable standings = solo.standings(3);
-        standings.hear(suspect(N2, 0, N3));
-        solo.pass(SECOND);
-        standings.hear(Rumour.alive(N2, 1));
-        solo.pass(60 * SECOND);
+    void refutedSuspicionDoesNotTimeOut() {
+        GossipFixture fixture = new GossipFixture();
+        LivenessTable table = fixture.livenessTable(3);
+        table.apply(suspect(N2, 0, N3));
+        fixture.advanceTime(SECOND);
+        table.apply(Rumour.alive(N2, 1));
+        fixture.advanceTime(60 * SECOND);
 
-        assertThat(state(standings, N2)).isEqualTo(State.ALIVE);
-        assertThat(solo.heard).isEmpty();
+        assertThat(state(table, N2)).isEqualTo(State.ALIVE);
+        assertThat(fixture.notifications).isEmpty();
     }
 }

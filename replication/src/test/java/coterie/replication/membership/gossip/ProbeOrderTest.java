@@ -18,69 +18,70 @@ import org.junit.jupiter.api.Test;
 
 class ProbeOrderTest {
 
-    private static List<MemberLiveness> standings(int count) {
-        List<MemberLiveness> standings = new ArrayList<>();
+    private static List<MemberLiveness> newMembers(int count) {
+        List<MemberLiveness> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            standings.add(new MemberLiveness(new NodeId("n" + i)));
+            members.add(new MemberLiveness(new NodeId("n" + i)));
         }
-        return standings;
+        return members;
     }
 
     @Test
-    void probesEachMemberWithinTwoRoundsLessOne() {
-        List<MemberLiveness> members = standings(20);
+    void gapBetweenProbesOfAMemberIsLessThanTwoRounds() {
+        List<MemberLiveness> members = newMembers(20);
         ProbeOrder order = new ProbeOrder(members, new SplittableRandom(1));
-        TreeMap<NodeId, Integer> last = new TreeMap<>();
-        members.forEach(member -> last.put(member.member(), 0));
+        TreeMap<NodeId, Integer> lastProbe = new TreeMap<>();
+        members.forEach(member -> lastProbe.put(member.member(), 0));
         boolean shuffled = false;
-        for (int turn = 1; turn <= 2_000; turn++) {
+        for (int probe = 1; probe <= 2_000; probe++) {
             MemberLiveness next = order.next();
             assertThat(next).isNotNull();
             if (next != null) {
-                int gap = turn - last.put(next.member(), turn);
+                int gap = probe - lastProbe.put(next.member(), probe);
                 assertThat(gap).isLessThanOrEqualTo(2 * members.size() - 1);
-                shuffled |= gap != members.size() && turn > members.size();
+                shuffled |= gap != members.size() && probe > members.size();
             }
         }
         assertThat(shuffled).isTrue();
     }
 
     @Test
-    void probesNewMembersInTheRoundInWhichTheyComeAndGoneOnesNoMore() {
+    void addedMembersAreProbedInTheCurrentRoundAndRemovedMembersAreNot() {
         Property.forAll(
                 200,
                 random -> random,
                 random -> {
-                    List<MemberLiveness> members = standings(random.nextInt(1, 12));
+                    List<MemberLiveness> members = newMembers(random.nextInt(1, 12));
                     ProbeOrder order = new ProbeOrder(members, random.split());
-                    for (int turn = random.nextInt(30); turn > 0; turn--) {
+                    for (int probe = random.nextInt(30); probe > 0; probe--) {
                         order.next();
                     }
-                    List<MemberLiveness> next = new ArrayList<>();
-                    members.stream().filter(_ -> random.nextBoolean()).forEach(next::add);
-                    List<MemberLiveness> added = standings(random.nextInt(5));
-                    next.addAll(added);
-                    order.membersAre(next);
+                    List<MemberLiveness> updatedMembers = new ArrayList<>();
+                    members.stream().filter(_ -> random.nextBoolean()).forEach(updatedMembers::add);
+                    List<MemberLiveness> added = newMembers(random.nextInt(5));
+                    updatedMembers.addAll(added);
+                    order.setMembers(updatedMembers);
                     Set<MemberLiveness> probed = Collections.newSetFromMap(new IdentityHashMap<>());
-                    for (int turn = 0; turn < next.size(); turn++) {
-                        MemberLiveness one = order.next();
-                        assertThat(one).isIn(next);
-                        probed.add(Objects.requireNonNull(one));
+                    for (int probe = 0; probe < updatedMembers.size(); probe++) {
+                        MemberLiveness target = order.next();
+                        assertThat(target).isIn(updatedMembers);
+                        probed.add(Objects.requireNonNull(target));
                     }
                     assertThat(probed).containsAll(added);
                 });
     }
 
     @Test
-    void passesTheDeadOver() {
-        List<MemberLiveness> members = standings(2);
-        MemberLiveness gone = members.getFirst();
-        gone.believe(new Rumour(gone.member(), State.DEAD, 0, gone.member()), null);
+    void deadMembersAreSkipped() {
+        List<MemberLiveness> members = newMembers(2);
+        MemberLiveness deadMember = members.getFirst();
+        deadMember.update(
+                new Rumour(deadMember.member(), State.DEAD, 0, deadMember.member()), null);
         ProbeOrder order = new ProbeOrder(members, new SplittableRandom(1));
         assertThat(order.next()).isSameAs(members.getLast());
         assertThat(order.next()).isSameAs(members.getLast());
-        assertThat(order.some(3, null)).containsExactly(members.getLast());
-        assertThat(order.some(3, members.getLast())).isEmpty();
+        assertThat(order.randomHealthyMembers(3, null)).containsExactly(members.getLast());
+        assertThat(order.randomHealthyMembers(3, members.getLast())).isEmpty();
         assertThat(new ProbeOrder(List.of(), new SplittableRandom(1)).next()).isNull();
     }
 }

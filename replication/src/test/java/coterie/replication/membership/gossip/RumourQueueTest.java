@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RumourQueueTest {
 
     @Test
-    void tellsEachRumourAsOftenAsItShallAndThenForgetsIt() {
+    void rumourIsDiscardedAtTheTransmitLimit() {
         RumourQueue queue = new RumourQueue(3);
         queue.add(Rumour.alive(N2, 1));
         for (int i = 0; i < 3; i++) {
@@ -31,53 +31,56 @@ class RumourQueueTest {
     }
 
     @Test
-    void tellsMoreOftenOnceMoreAreToHearAndLessOftenOnceFewerAre() {
+    void loweringTheTransmitLimitDiscardsRumoursThatHaveReachedIt() {
         RumourQueue queue = new RumourQueue(1);
-        queue.tellEach(3);
+        queue.setTransmitLimit(3);
         queue.add(Rumour.alive(N2, 1));
         queue.take(null, 100);
         queue.add(Rumour.alive(N3, 1));
-        queue.tellEach(1);
+        queue.setTransmitLimit(1);
         assertThat(queue.take(null, 100).rumours()).containsExactly(Rumour.alive(N3, 1));
         assertThat(queue.size()).isZero();
     }
 
     @Test
-    void tellsNothingMoreOfAMemberThatIsForgotten() {
+    void discardRemovesAllRumoursAboutAMember() {
         RumourQueue queue = new RumourQueue(3);
         queue.add(suspect(N2, 0, N3));
         queue.add(suspect(N2, 0, new NodeId("n4")));
         queue.add(Rumour.alive(N3, 1));
         queue.take(null, 15);
-        queue.forget(N2);
-        queue.forget(new NodeId("n5"));
+        queue.discard(N2);
+        queue.discard(new NodeId("n5"));
         assertThat(queue.take(null, 100).rumours()).containsExactly(Rumour.alive(N3, 1));
         assertThat(queue.size()).isEqualTo(1);
     }
 
     @Test
-    void tellsWhatWasToldLeastFirst() {
+    void leastTransmittedRumoursAreSentFirst() {
         RumourQueue queue = new RumourQueue(5);
         for (int i = 10; i < 50; i++) {
             queue.add(Rumour.alive(new NodeId("m" + i), 1));
         }
-        Map<NodeId, Integer> told = new TreeMap<>();
+        Map<NodeId, Integer> transmitCounts = new TreeMap<>();
         for (int i = 0; i < 40; i++) {
             for (Rumour rumour : queue.take(null, 30).rumours()) {
-                told.merge(rumour.member(), 1, Integer::sum);
+                transmitCounts.merge(rumour.member(), 1, Integer::sum);
             }
-            int most = told.values().stream().mapToInt(Integer::intValue).max().orElse(0);
-            int least =
-                    told.size() < 40
+            int max = transmitCounts.values().stream().mapToInt(Integer::intValue).max().orElse(0);
+            int min =
+                    transmitCounts.size() < 40
                             ? 0
-                            : told.values().stream().mapToInt(Integer::intValue).min().orElse(0);
-            assertThat(most - least).isLessThanOrEqualTo(1);
+                            : transmitCounts.values().stream()
+                                    .mapToInt(Integer::intValue)
+                                    .min()
+                                    .orElse(0);
+            assertThat(max - min).isLessThanOrEqualTo(1);
         }
-        assertThat(told.values()).hasSize(40);
+        assertThat(transmitCounts.values()).hasSize(40);
     }
 
     @Test
-    void replacesOlderRumoursOfTheMemberAndKeepsItsAccusersSideBySide() {
+    void suspicionsByDifferentNodesAreKeptUntilANewerRumourReplacesThem() {
         RumourQueue queue = new RumourQueue(3);
         queue.add(suspect(N2, 0, N3));
         queue.add(suspect(N2, 0, new NodeId("n4")));
@@ -89,7 +92,7 @@ class RumourQueueTest {
     }
 
     @Test
-    void fillsAMessageToItsBoundAndNotOneByteMore() {
+    void batchFillsButNeverExceedsTheByteLimit() {
         RumourQueue queue = new RumourQueue(3);
         for (int i = 0; i < 1_000; i++) {
             queue.add(suspect(new NodeId("member-" + i), 1L << (i % 53), N3));
@@ -104,7 +107,7 @@ class RumourQueueTest {
     }
 
     @Test
-    void tellsOneOutOfTurnFirstAndOnlyOnce() {
+    void priorityRumourIsSentFirstAndNotDuplicated() {
         RumourQueue queue = new RumourQueue(3);
         queue.add(Rumour.alive(N2, 1));
         queue.add(suspect(N3, 1, N2));
@@ -113,17 +116,17 @@ class RumourQueueTest {
     }
 
     @Test
-    void tellsMoreOftenAsTheClusterGrowsByItsLogarithm() {
-        assertThat(List.of(3, 10, 100, 1_000).stream().map(GossipSettings::tellings))
+    void transmitLimitGrowsLogarithmicallyWithClusterSize() {
+        assertThat(List.of(3, 10, 100, 1_000).stream().map(GossipSettings::transmitLimit))
                 .containsExactly(6, 9, 15, 21);
     }
 
     private static int bytesOf(List<Rumour> rumours) {
-        Output with = new Output();
+        Output withRumours = new Output();
         MessageCodec.encode(
-                new Gossip.Relayed(1, Epoch.FIRST, true, new ArrayList<>(rumours)), with);
-        Output without = new Output();
-        MessageCodec.encode(new Gossip.Relayed(1, Epoch.FIRST, true, List.of()), without);
-        return with.size() - without.size();
+                new Gossip.PingResult(1, Epoch.FIRST, true, new ArrayList<>(rumours)), withRumours);
+        Output withoutRumours = new Output();
+        MessageCodec.encode(new Gossip.PingResult(1, Epoch.FIRST, true, List.of()), withoutRumours);
+        return withRumours.size() - withoutRumours.size();
     }
 }

@@ -27,11 +27,11 @@ import org.junit.jupiter.api.Test;
 
 class ClusterMetadataTest {
 
-    private static final BucketProperties LAST_WINS =
+    private static final BucketProperties LAST_WRITE_WINS =
             new BucketProperties(
                     5,
                     new ReplicaCount.Exactly(1),
-                    ReplicaCount.Word.ALL,
+                    ReplicaCount.Symbolic.ALL,
                     Quorum.Kind.STRICT,
                     BucketProperties.Conflict.LAST_WRITE_WINS);
 
@@ -44,58 +44,61 @@ class ClusterMetadataTest {
                 new HostPort("127.0.0.1", 7_100 + number), new HostPort("::1", 8_100 + number));
     }
 
-    private static ClusterMetadata initial(int members, int partitions) {
+    private static ClusterMetadata initialMetadata(int members, int partitions) {
         TreeMap<NodeId, MemberAddress> addresses = new TreeMap<>();
         for (int i = 1; i <= members; i++) {
             addresses.put(id(i), address(i));
         }
-        List<Member> all = addresses.keySet().stream().map(Member::of).toList();
-        return ClusterMetadata.initial(Ring.initial(all, partitions), addresses);
+        List<Member> initialMembers = addresses.keySet().stream().map(Member::of).toList();
+        return ClusterMetadata.initial(Ring.initial(initialMembers, partitions), addresses);
     }
 
     private static final Gen<Command> commands =
             random -> {
-                int who = 1 + random.nextInt(8);
-                Member member = new Member(id(who), "zone " + who % 3, random.nextInt(3));
+                int nodeNumber = 1 + random.nextInt(8);
+                Member member =
+                        new Member(id(nodeNumber), "zone " + nodeNumber % 3, random.nextInt(3));
                 return switch (random.nextInt(17)) {
-                    case 14 -> new Command.Identify(new ClusterId("00000000000000a" + who));
-                    case 15, 16 -> new Command.SetDisk(id(who), random.nextInt(2));
-                    case 0, 1 -> new Command.Begin(new RingChange.Join(member), address(who));
-                    case 2 -> new Command.Begin(new RingChange.Leave(id(who), true), null);
-                    case 3 -> new Command.Begin(new RingChange.Remove(id(who), false), null);
+                    case 14 -> new Command.Identify(new ClusterId("00000000000000a" + nodeNumber));
+                    case 15, 16 -> new Command.SetDisk(id(nodeNumber), random.nextInt(2));
+                    case 0, 1 ->
+                            new Command.Begin(new RingChange.Join(member), address(nodeNumber));
+                    case 2 -> new Command.Begin(new RingChange.Leave(id(nodeNumber), true), null);
+                    case 3 -> new Command.Begin(new RingChange.Remove(id(nodeNumber), false), null);
                     case 4 ->
                             new Command.Begin(
                                     new RingChange.Replace(
                                             id(1 + random.nextInt(8)),
                                             member,
                                             random.nextBoolean()),
-                                    address(who));
+                                    address(nodeNumber));
                     case 5 -> new Command.Begin(new RingChange.Reshape(member), null);
                     case 6 -> new Command.Cancel();
                     case 11 ->
                             new Command.SetMember(
-                                    id(who),
+                                    id(nodeNumber),
                                     random.nextBoolean() ? null : random.nextInt(3),
-                                    random.nextBoolean() ? null : "zone " + who % 3);
-                    case 7 -> new Command.SetBucket("b" + who, LAST_WINS);
-                    case 8 -> new Command.Dropped(id(who), new Epoch(1 + random.nextInt(9)));
-                    case 9 -> new Command.Relocate(id(who), address(who + 10));
+                                    random.nextBoolean() ? null : "zone " + nodeNumber % 3);
+                    case 7 -> new Command.SetBucket("b" + nodeNumber, LAST_WRITE_WINS);
+                    case 8 -> new Command.Dropped(id(nodeNumber), new Epoch(1 + random.nextInt(9)));
+                    case 9 -> new Command.Relocate(id(nodeNumber), address(nodeNumber + 10));
                     case 10 -> new Command.NewGeneration(new Epoch(1 + random.nextInt(9)));
                     default -> new Command.Advance(new Epoch(1 + random.nextInt(9)));
                 };
             };
 
     @Test
-    void everyStateAndEveryCommandSurvivesItsBytes() {
+    void statesAndCommandsRoundTripThroughTheCodec() {
         Property.forAll(
                 200,
                 Gen.lists(commands, 0, 30),
                 example -> {
-                    ClusterMetadata state = initial(3, 8);
+                    ClusterMetadata state = initialMetadata(3, 8);
                     for (Command command : example) {
-                        Command read = MetadataCodec.decodeCommand(MetadataCodec.encode(command));
-                        assertThat(read).isEqualTo(command);
-                        state = state.apply(read).state();
+                        Command decoded =
+                                MetadataCodec.decodeCommand(MetadataCodec.encode(command));
+                        assertThat(decoded).isEqualTo(command);
+                        state = state.apply(decoded).state();
                         assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state)))
                                 .isEqualTo(state);
                         assertThat(state.addresses().keySet())
@@ -107,14 +110,14 @@ class ClusterMetadataTest {
     }
 
     @Test
-    void bytesThatWereTamperedWithAreNoStateOrAnother() {
-        ClusterMetadata newest = initial(3, 8).apply(new Command.SetDisk(id(3), 5)).state();
-        byte[] sound = MetadataCodec.encode(newest);
+    void corruptStateEitherDecodesOrThrowsMalformedException() {
+        ClusterMetadata state = initialMetadata(3, 8).apply(new Command.SetDisk(id(3), 5)).state();
+        byte[] valid = MetadataCodec.encode(state);
         Property.forAll(
                 2_000,
-                Gen.ints(0, sound.length * 256 - 1),
+                Gen.ints(0, valid.length * 256 - 1),
                 example -> {
-                    byte[] bytes = sound.clone();
+                    byte[] bytes = valid.clone();
                     bytes[example / 256] = example.byteValue();
                     try {
                         MetadataCodec.decodeState(bytes);
@@ -122,16 +125,17 @@ class ClusterMetadataTest {
                         assertThat(expected).hasMessageMatching("(?s).+");
                     }
                 });
-        for (int length = 0; length < sound.length; length++) {
-            byte[] cut = Arrays.copyOf(sound, length);
+        for (int length = 0; length < valid.length; length++) {
+            byte[] truncated = Arrays.copyOf(valid, length);
             assertThatExceptionOfType(MalformedException.class)
-                    .isThrownBy(() -> MetadataCodec.decodeState(cut));
+                    .isThrownBy(() -> MetadataCodec.decodeState(truncated));
         }
     }
 
     @Test
-    void aStateAndACommandAreLaidOutForKeeps() {
-        ClusterMetadata state = initial(1, 2).apply(new Command.SetBucket("b", LAST_WINS)).state();
+    void stateAndCommandEncodingsAreStable() {
+        ClusterMetadata state =
+                initialMetadata(1, 2).apply(new Command.SetBucket("b", LAST_WRITE_WINS)).state();
         String member = "02" + "6e31" + "07" + "64656661756c74" + "01";
         String ring = "01" + "01" + member + "02" + "00" + "00";
         String peer = "0e" + "3132372e302e302e313a37313031";
@@ -151,16 +155,16 @@ class ClusterMetadataTest {
 
     /** Members that know no such id read the state as long as it has none. */
     @Test
-    void theClustersOwnIdIsGivenOnceAndTellsAnotherFormat() {
-        ClusterMetadata plain = initial(1, 2);
+    void clusterIdIsSetOnceAndRaisesTheFormat() {
+        ClusterMetadata initialState = initialMetadata(1, 2);
         Command first = new Command.Identify(new ClusterId("00000000deadbeef"));
-        ClusterMetadata named = plain.apply(first).state();
+        ClusterMetadata withId = initialState.apply(first).state();
 
-        assertThat(named.id()).isEqualTo(new ClusterId("00000000deadbeef"));
-        assertThat(named.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state())
-                .isEqualTo(named);
-        String hex = HexFormat.of().formatHex(MetadataCodec.encode(plain));
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(named)))
+        assertThat(withId.id()).isEqualTo(new ClusterId("00000000deadbeef"));
+        assertThat(withId.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state())
+                .isEqualTo(withId);
+        String hex = HexFormat.of().formatHex(MetadataCodec.encode(initialState));
+        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(withId)))
                 .isEqualTo("02" + hex.substring(2) + "10" + "30303030303030306465616462656566");
         assertThat(HexFormat.of().formatHex(MetadataCodec.encode(first)))
                 .isEqualTo("01" + "09" + "10" + "30303030303030306465616462656566");
@@ -168,14 +172,14 @@ class ClusterMetadataTest {
 
     /** Members that know of no disks read the state as long as nobody has told one. */
     @Test
-    void membersDisksTellAnotherFormat() {
-        ClusterMetadata plain = initial(1, 2);
+    void registeringADiskRaisesTheFormat() {
+        ClusterMetadata initialState = initialMetadata(1, 2);
         Command first = new Command.SetDisk(id(1), 0xdead);
-        ClusterMetadata known = plain.apply(first).state();
-        ClusterMetadata replaced = known.apply(new Command.SetDisk(id(1), -1)).state();
+        ClusterMetadata withDisk = initialState.apply(first).state();
+        ClusterMetadata replaced = withDisk.apply(new Command.SetDisk(id(1), -1)).state();
 
-        String hex = HexFormat.of().formatHex(MetadataCodec.encode(plain)).substring(2);
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(known)))
+        String hex = HexFormat.of().formatHex(MetadataCodec.encode(initialState)).substring(2);
+        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(withDisk)))
                 .isEqualTo("03" + hex + "00" + "030001" + "026e31" + "000000000000dead" + "0000");
         assertThat(HexFormat.of().formatHex(MetadataCodec.encode(replaced)))
                 .isEqualTo(
@@ -188,8 +192,8 @@ class ClusterMetadataTest {
                                 + "0200");
         assertThat(HexFormat.of().formatHex(MetadataCodec.encode(first)))
                 .isEqualTo("01" + "0a" + "026e31" + "000000000000dead");
-        Command name = new Command.Identify(new ClusterId("00000000deadbeef"));
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(known.apply(name).state())))
+        Command identify = new Command.Identify(new ClusterId("00000000deadbeef"));
+        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(withDisk.apply(identify).state())))
                 .isEqualTo(
                         "03"
                                 + hex
@@ -202,12 +206,12 @@ class ClusterMetadataTest {
     }
 
     @Test
-    void anotherDiskOfAMemberBeginsAnEpochAndItsFirstOneDoesNot() {
-        ClusterMetadata none = initial(3, 8);
-        ClusterMetadata first = none.apply(new Command.SetDisk(id(2), 5)).state();
+    void replacingADiskStartsAnEpochButRegisteringTheFirstDoesNot() {
+        ClusterMetadata withoutDisks = initialMetadata(3, 8);
+        ClusterMetadata first = withoutDisks.apply(new Command.SetDisk(id(2), 5)).state();
         assertThat(first.strong().disks())
                 .containsExactly(Map.entry(id(2), new RegisteredDisk(5, null)));
-        assertThat(first.membership()).isEqualTo(none.membership());
+        assertThat(first.membership()).isEqualTo(withoutDisks.membership());
         assertThat(first.apply(new Command.SetDisk(id(2), 5)).state()).isEqualTo(first);
 
         ClusterMetadata second = first.apply(new Command.SetDisk(id(2), 6)).state();
@@ -216,11 +220,13 @@ class ClusterMetadataTest {
         assertThat(second.membership().epoch()).isEqualTo(new Epoch(2));
         assertThat(second.apply(new Command.SetDisk(id(2), 6)).state()).isEqualTo(second);
 
-        assertThat(none.apply(new Command.SetDisk(id(9), 5)).rejected())
+        assertThat(withoutDisks.apply(new Command.SetDisk(id(9), 5)).rejection())
                 .extracting(RingChangeResult.Rejected::reason)
                 .isEqualTo(RingChangeResult.Reason.UNKNOWN_MEMBER);
         assertThat(
-                        after(second, new Command.Begin(new RingChange.Leave(id(2), true), null))
+                        applyAndComplete(
+                                        second,
+                                        new Command.Begin(new RingChange.Leave(id(2), true), null))
                                 .strong()
                                 .disks())
                 .isEmpty();
@@ -228,41 +234,43 @@ class ClusterMetadataTest {
 
     /** But for the epochs' numbers: they are ahead by the one that the disk has begun. */
     @Test
-    void aChangeInProgressGoesOnAfterAnotherDiskAsIfNothingHadBeen() {
+    void ringChangeContinuesUnchangedAfterADiskIsReplaced() {
         Property.forAll(
                 300,
                 Gen.lists(commands, 0, 30),
                 example -> {
-                    ClusterMetadata undisturbed = initial(3, 8);
+                    ClusterMetadata baseline = initialMetadata(3, 8);
                     for (Command command : example) {
-                        undisturbed = undisturbed.apply(command).state();
+                        baseline = baseline.apply(command).state();
                     }
-                    NodeId member = undisturbed.membership().states().firstKey();
-                    undisturbed = undisturbed.apply(new Command.SetDisk(member, 7)).state();
-                    ClusterMetadata disturbed =
-                            undisturbed.apply(new Command.SetDisk(member, 8)).state();
-                    assertSameButLater(disturbed.membership(), undisturbed.membership());
-                    while (undisturbed.membership().undertaking() != null) {
-                        undisturbed = advanced(undisturbed);
-                        disturbed = advanced(disturbed);
-                        assertSameButLater(disturbed.membership(), undisturbed.membership());
+                    NodeId member = baseline.membership().states().firstKey();
+                    baseline = baseline.apply(new Command.SetDisk(member, 7)).state();
+                    ClusterMetadata withReplacedDisk =
+                            baseline.apply(new Command.SetDisk(member, 8)).state();
+                    assertEqualButOneEpochLater(
+                            withReplacedDisk.membership(), baseline.membership());
+                    while (baseline.membership().pendingChange() != null) {
+                        baseline = advanceRingChange(baseline);
+                        withReplacedDisk = advanceRingChange(withReplacedDisk);
+                        assertEqualButOneEpochLater(
+                                withReplacedDisk.membership(), baseline.membership());
                     }
                 });
     }
 
-    private static void assertSameButLater(Membership later, Membership other) {
-        assertThat(later.epoch()).isEqualTo(other.epoch().next());
-        assertThat(later.undertaking()).isEqualTo(other.undertaking());
-        assertThat(later.states()).isEqualTo(other.states());
-        assertThat(later.former()).isEqualTo(other.former());
-        assertThat(later.dropping().keySet()).isEqualTo(other.dropping().keySet());
-        assertSameRings(later.topology().reads(), other.topology().reads());
-        assertSameRings(later.topology().also(), other.topology().also());
+    private static void assertEqualButOneEpochLater(Membership later, Membership expected) {
+        assertThat(later.epoch()).isEqualTo(expected.epoch().next());
+        assertThat(later.pendingChange()).isEqualTo(expected.pendingChange());
+        assertThat(later.states()).isEqualTo(expected.states());
+        assertThat(later.formerMembers()).isEqualTo(expected.formerMembers());
+        assertThat(later.pendingDrops().keySet()).isEqualTo(expected.pendingDrops().keySet());
+        assertSameRings(later.topology().readRing(), expected.topology().readRing());
+        assertSameRings(later.topology().extraWriteRing(), expected.topology().extraWriteRing());
     }
 
-    private static void assertSameRings(@Nullable Ring one, @Nullable Ring other) {
-        assertThat(one == null ? null : one.at(Epoch.FIRST))
-                .isEqualTo(other == null ? null : other.at(Epoch.FIRST));
+    private static void assertSameRings(@Nullable Ring actual, @Nullable Ring expected) {
+        assertThat(actual == null ? null : actual.withEpoch(Epoch.FIRST))
+                .isEqualTo(expected == null ? null : expected.withEpoch(Epoch.FIRST));
     }
 
     @Test
@@ -276,51 +284,60 @@ class ClusterMetadataTest {
     }
 
     @Test
-    void aStepIsTakenOnceHoweverOftenItIsProposed() {
-        ClusterMetadata begun =
-                initial(3, 8)
+    void duplicateAdvanceCommandHasNoEffect() {
+        ClusterMetadata changing =
+                initialMetadata(3, 8)
                         .apply(new Command.Begin(new RingChange.Join(Member.of(id(4))), address(4)))
                         .state();
-        Command advance = new Command.Advance(begun.membership().epoch());
-        ClusterMetadata once = begun.apply(advance).state();
-        assertThat(once.membership().epoch()).isEqualTo(new Epoch(3));
-        assertThat(once.apply(advance).state()).isEqualTo(once);
+        Command advance = new Command.Advance(changing.membership().epoch());
+        ClusterMetadata advancedOnce = changing.apply(advance).state();
+        assertThat(advancedOnce.membership().epoch()).isEqualTo(new Epoch(3));
+        assertThat(advancedOnce.apply(advance).state()).isEqualTo(advancedOnce);
     }
 
     @Test
-    void whatIsNotNamedOfAMemberStaysAsItIsWhenItsTurnComes() {
-        Command weigh = new Command.SetMember(id(2), 3, null);
-        Command move = new Command.SetMember(id(2), null, "b");
-        Member wanted = new Member(id(2), "b", 3);
-        assertThat(after(initial(3, 8), weigh, move).membership().ring().member(id(2)))
-                .contains(wanted);
-        assertThat(after(initial(3, 8), move, weigh).membership().ring().member(id(2)))
-                .contains(wanted);
+    void setMemberKeepsTheCurrentValueOfOmittedAttributes() {
+        Command setWeight = new Command.SetMember(id(2), 3, null);
+        Command setZone = new Command.SetMember(id(2), null, "b");
+        Member expected = new Member(id(2), "b", 3);
+        assertThat(
+                        applyAndComplete(initialMetadata(3, 8), setWeight, setZone)
+                                .membership()
+                                .ring()
+                                .member(id(2)))
+                .contains(expected);
+        assertThat(
+                        applyAndComplete(initialMetadata(3, 8), setZone, setWeight)
+                                .membership()
+                                .ring()
+                                .member(id(2)))
+                .contains(expected);
     }
 
     /** One after the other, each up to the end of the change that it begins. */
-    private static ClusterMetadata after(ClusterMetadata state, Command... commands) {
-        ClusterMetadata now = state;
+    private static ClusterMetadata applyAndComplete(ClusterMetadata state, Command... commands) {
+        ClusterMetadata current = state;
         for (Command command : commands) {
-            now = now.apply(command).state();
-            while (now.membership().undertaking() != null) {
-                now = advanced(now);
+            current = current.apply(command).state();
+            while (current.membership().pendingChange() != null) {
+                current = advanceRingChange(current);
             }
         }
-        return now;
+        return current;
     }
 
-    private static ClusterMetadata advanced(ClusterMetadata state) {
+    private static ClusterMetadata advanceRingChange(ClusterMetadata state) {
         return state.apply(new Command.Advance(state.membership().epoch())).state();
     }
 
     @Test
-    void aMemberIsSetOnlyWhereThereIsOneAndNothingIsInProgress() {
-        ClusterMetadata begun = initial(3, 8).apply(new Command.SetMember(id(1), 7, null)).state();
-        assertThat(begun.apply(new Command.SetMember(id(1), null, "b")).rejected())
+    void setMemberRejectsUnknownMembersInvalidValuesAndConcurrentChanges() {
+        ClusterMetadata changing =
+                initialMetadata(3, 8).apply(new Command.SetMember(id(1), 7, null)).state();
+        assertThat(changing.apply(new Command.SetMember(id(1), null, "b")).rejection())
                 .extracting(RingChangeResult.Rejected::reason)
                 .isEqualTo(RingChangeResult.Reason.CONFLICT);
-        assertThat(initial(3, 8).apply(new Command.SetMember(id(9), 1, null)).rejected())
+        assertThat(initialMetadata(3, 8).apply(new Command.SetMember(id(9), 1, null)).rejection())
                 .extracting(RingChangeResult.Rejected::reason)
                 .isEqualTo(RingChangeResult.Reason.UNKNOWN_MEMBER);
         assertThatExceptionOfType(IllegalArgumentException.class)
@@ -331,15 +348,15 @@ class ClusterMetadataTest {
 
     @Test
     void aLeaveBelowTheLargestNOfAnyBucketMustBeForced() {
-        ClusterMetadata five = initial(5, 8);
+        ClusterMetadata fiveMembers = initialMetadata(5, 8);
         Command leave = new Command.Begin(new RingChange.Leave(id(1), false), null);
-        assertThat(five.apply(leave).rejected()).isNull();
-        CommandResult applied =
-                five.apply(new Command.SetBucket("b", LAST_WINS)).state().apply(leave);
-        assertThat(applied.rejected())
+        assertThat(fiveMembers.apply(leave).rejection()).isNull();
+        CommandResult result =
+                fiveMembers.apply(new Command.SetBucket("b", LAST_WRITE_WINS)).state().apply(leave);
+        assertThat(result.rejection())
                 .isNotNull()
                 .extracting(RingChangeResult.Rejected::reason)
                 .isEqualTo(RingChangeResult.Reason.CONFLICT);
-        assertThat(applied.state().membership()).isEqualTo(five.membership());
+        assertThat(result.state().membership()).isEqualTo(fiveMembers.membership());
     }
 }

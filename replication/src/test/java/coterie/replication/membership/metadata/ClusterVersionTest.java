@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterVersionTest {
 
-    private static final ClusterMetadata INITIAL = SeveralMembersTest.FIVE;
+    private static final ClusterMetadata INITIAL = MetadataFormat5Test.FIVE_MEMBERS;
 
     private static ClusterMetadata apply(ClusterMetadata state, Command command)
             throws MalformedException {
@@ -21,20 +21,23 @@ class ClusterVersionTest {
     }
 
     @Test
-    void eachVersionBeginsWithItsFirstCommandAndKeepsItsReleasedFormat() throws MalformedException {
-        ClusterMetadata second = apply(INITIAL, new Command.SetStrongCopies(3));
-        ClusterMetadata third =
-                apply(second, new Command.SetLease(LeaseMetadata.DEFAULT.heldNanos(), Epoch.FIRST));
-        ClusterMetadata fourth =
-                apply(third, new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
+    void commandsRaiseTheClusterVersionAndEachVersionUsesItsReleasedFormat()
+            throws MalformedException {
+        ClusterMetadata version02 = apply(INITIAL, new Command.SetStrongCopies(3));
+        ClusterMetadata version03 =
+                apply(
+                        version02,
+                        new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
+        ClusterMetadata version04 =
+                apply(version03, new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
 
-        List<ClusterMetadata> states = List.of(INITIAL, second, third, fourth);
+        List<ClusterMetadata> states = List.of(INITIAL, version02, version03, version04);
         assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
         assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6);
     }
 
     @Test
-    void theVersionNeverFalls() throws MalformedException {
+    void clusterVersionNeverDecreases() throws MalformedException {
         ClusterMetadata latest = INITIAL.upgradedTo(ClusterVersion.LATEST);
         for (Command command :
                 List.of(
@@ -46,7 +49,7 @@ class ClusterVersionTest {
     }
 
     @Test
-    void anUpgradeThatWasDecidedForOtherMembersDoesNothing() throws MalformedException {
+    void upgradeForAnotherEpochHasNoEffect() throws MalformedException {
         assertThat(apply(INITIAL, new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST.next())))
                 .isEqualTo(INITIAL);
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class GrantTest {
 
     @Test
-    void aPatternMatchesAsItsRegularExpressionDoes() {
+    void patternMatchesLikeTheEquivalentRegularExpression() {
         Gen<List<String>> pairs =
                 Gen.texts("ab*", 1, 6)
                         .flatMap(pattern ->
@@ -36,7 +36,7 @@ class GrantTest {
     }
 
     @Test
-    void credentialsUpToTheLimitOutliveOtherCommandsAndTheirBytes() throws MalformedException {
+    void credentialsAreLimitedAndSurviveOtherCommandsAndEncoding() throws MalformedException {
         ClusterMetadata state =
                 ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 4));
         for (int i = 0; i <= ClusterMetadata.MAX_CREDENTIALS; i++) {

@@ -10,7 +10,7 @@ class HostPortTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"n1.example.com:7101", "127.0.0.1:0", "[::1]:65535"})
-    void readsWhatItWrites(String text) {
+    void parseAndToStringRoundTrip(String text) {
         assertThat(HostPort.parse(text)).hasToString(text);
     }
 
@@ -28,7 +28,7 @@ class HostPortTest {
                 "::1:7101",
                 "[]:1"
             })
-    void takesNothingElse(String text) {
+    void parseRejectsMalformedText(String text) {
         assertThatThrownBy(() -> HostPort.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("is not HOST:PORT");

@@ -41,11 +41,11 @@ class PaxosCodecTest {
     private static final Entry COMMAND =
             new Entry.Command(
                     new ProposalId(N1, 0xA1, new LogSlot(6)), Bytes.copyOf(new byte[] {9}));
-    private static final String LIFE = "01" + "0000000000000000";
+    private static final String GENERATION_BYTES = "01" + "0000000000000000";
     private static final String COMMAND_BYTES =
             "01" + "026e31" + "00000000000000a1" + "06" + "01" + "09";
     private static final String VOTE_BYTES = "01" + "07" + "03026e32" + COMMAND_BYTES;
-    private static final String FIVE = "0000000000000005";
+    private static final String ENCODED_LONG_FIVE = "0000000000000005";
 
     private static byte[] encode(LogMessage message) {
         Output out = new Output();
@@ -58,7 +58,7 @@ class PaxosCodecTest {
     }
 
     @Test
-    void everyMessageSurvivesItsBytes() {
+    void messagesRoundTrip() {
         Set<String> kinds = new TreeSet<>();
         Property.forAll(
                 1_000,
@@ -71,7 +71,7 @@ class PaxosCodecTest {
     }
 
     @Test
-    void everyStateSurvivesItsBytes() {
+    void durableStatesRoundTrip() {
         Property.forAll(
                 500,
                 PaxosExamples.STATES,
@@ -81,38 +81,38 @@ class PaxosCodecTest {
     }
 
     @Test
-    void aStateThatWasTamperedWithIsNoneOrAnother() {
+    void corruptStateEitherDecodesOrThrowsMalformedException() {
         Property.forAll(
                 5_000,
                 Gen.ints(0, 1 << 24)
-                        .flatMap(what ->
+                        .flatMap(mutation ->
                                 PaxosExamples.STATES.map(state -> {
                                     byte[] bytes = DurableStateCodec.encode(state);
-                                    bytes[(what >>> 8) % bytes.length] = what.byteValue();
+                                    bytes[(mutation >>> 8) % bytes.length] = mutation.byteValue();
                                     return bytes;
                                 })),
                 bytes -> {
                     try {
-                        LogState read = DurableStateCodec.decode(bytes);
-                        assertThat(DurableStateCodec.decode(DurableStateCodec.encode(read)))
-                                .isEqualTo(read);
+                        LogState decoded = DurableStateCodec.decode(bytes);
+                        assertThat(DurableStateCodec.decode(DurableStateCodec.encode(decoded)))
+                                .isEqualTo(decoded);
                     } catch (MalformedException expected) {
                         assertThat(expected.getMessage()).isNotEmpty();
                     }
                 });
-        byte[] sound = DurableStateCodec.encode(DurableState.fresh(Snapshot.NOTHING, 5));
-        for (int length = 0; length < sound.length; length++) {
-            byte[] cut = Arrays.copyOf(sound, length);
+        byte[] valid = DurableStateCodec.encode(DurableState.fresh(Snapshot.EMPTY, 5));
+        for (int length = 0; length < valid.length; length++) {
+            byte[] truncated = Arrays.copyOf(valid, length);
             assertThatExceptionOfType(MalformedException.class)
-                    .isThrownBy(() -> DurableStateCodec.decode(cut));
+                    .isThrownBy(() -> DurableStateCodec.decode(truncated));
         }
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> DurableStateCodec.decode(Arrays.copyOf(sound, sound.length + 1)))
+                .isThrownBy(() -> DurableStateCodec.decode(Arrays.copyOf(valid, valid.length + 1)))
                 .withMessage("1 bytes are left over");
     }
 
     @Test
-    void otherFormatsAreNotTaken() {
+    void unknownFormatsAndMessageKindsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> DurableStateCodec.decode(new byte[] {2}))
                 .withMessageContaining("format 2");
@@ -127,39 +127,49 @@ class PaxosCodecTest {
     }
 
     @Test
-    void requestsAndAnswersAreLaidOutForKeeps() {
-        Generation life = Generation.FIRST;
-        String head = LIFE + "07" + "03026e32";
-        assertLayout(new PaxosMessage.Prepare(life, SLOT, BALLOT), "01" + head);
+    void requestAndResponseEncodingsAreStable() {
+        Generation generation = Generation.FIRST;
+        String header = GENERATION_BYTES + "07" + "03026e32";
+        assertLayout(new PaxosMessage.Prepare(generation, SLOT, BALLOT), "01" + header);
         assertLayout(
-                new PaxosMessage.Promise(life, SLOT, BALLOT, 5, null), "02" + head + FIVE + "00");
+                new PaxosMessage.Promise(generation, SLOT, BALLOT, 5, null),
+                "02" + header + ENCODED_LONG_FIVE + "00");
         assertLayout(
-                new PaxosMessage.Promise(life, SLOT, BALLOT, 5, new Vote(SLOT, BALLOT, COMMAND)),
-                "02" + head + FIVE + VOTE_BYTES);
+                new PaxosMessage.Promise(
+                        generation, SLOT, BALLOT, 5, new Vote(SLOT, BALLOT, COMMAND)),
+                "02" + header + ENCODED_LONG_FIVE + VOTE_BYTES);
         assertLayout(
-                new PaxosMessage.Accept(life, SLOT, BALLOT, COMMAND), "03" + head + COMMAND_BYTES);
-        assertLayout(new PaxosMessage.Accepted(life, SLOT, BALLOT, 5), "04" + head + FIVE);
-        assertLayout(new PaxosMessage.Confirm(life, SLOT, BALLOT, 5), "05" + head + FIVE);
+                new PaxosMessage.Accept(generation, SLOT, BALLOT, COMMAND),
+                "03" + header + COMMAND_BYTES);
         assertLayout(
-                new PaxosMessage.Confirmed(life, SLOT, BALLOT, 5, 5), "06" + head + FIVE + FIVE);
+                new PaxosMessage.Accepted(generation, SLOT, BALLOT, 5),
+                "04" + header + ENCODED_LONG_FIVE);
         assertLayout(
-                new PaxosMessage.Refuse(life, SLOT, BALLOT, new Ballot(4, N1)),
-                "07" + head + "04026e31");
-        assertLayout(new PaxosMessage.Unadmitted(life, SLOT, BALLOT, 5), "08" + head + FIVE);
+                new PaxosMessage.Confirm(generation, SLOT, BALLOT, 5),
+                "05" + header + ENCODED_LONG_FIVE);
+        assertLayout(
+                new PaxosMessage.Confirmed(generation, SLOT, BALLOT, 5, 5),
+                "06" + header + ENCODED_LONG_FIVE + ENCODED_LONG_FIVE);
+        assertLayout(
+                new PaxosMessage.Refuse(generation, SLOT, BALLOT, new Ballot(4, N1)),
+                "07" + header + "04026e31");
+        assertLayout(
+                new PaxosMessage.Unadmitted(generation, SLOT, BALLOT, 5),
+                "08" + header + ENCODED_LONG_FIVE);
     }
 
     @Test
-    void whatElseIsSaidIsLaidOutForKeeps() {
-        Generation life = Generation.FIRST;
-        Voters voters = Voters.NOBODY.with(N1, 5);
-        Entry change = new Entry.ChangeVoters(COMMAND.id(), Voters.NOBODY, voters);
+    void chosenAndMemberMessageEncodingsAreStable() {
+        Generation generation = Generation.FIRST;
+        Voters voters = Voters.EMPTY.with(N1, 5);
+        Entry change = new Entry.ChangeVoters(COMMAND.id(), Voters.EMPTY, voters);
         assertLayout(
-                new PaxosMessage.Chosen(life, SLOT, BALLOT, COMMAND),
-                "09" + LIFE + "07" + "03026e32" + COMMAND_BYTES);
+                new PaxosMessage.Chosen(generation, SLOT, BALLOT, COMMAND),
+                "09" + GENERATION_BYTES + "07" + "03026e32" + COMMAND_BYTES);
         assertLayout(
-                new MemberMessage.Propose(life, change),
+                new MemberMessage.Propose(generation, change),
                 "0a"
-                        + LIFE
+                        + GENERATION_BYTES
                         + "02"
                         + "026e31"
                         + "00000000000000a1"
@@ -167,14 +177,16 @@ class PaxosCodecTest {
                         + "00"
                         + "01"
                         + "026e31"
-                        + FIVE);
-        assertLayout(new MemberMessage.CatchUp(life, SLOT, 5), "0b" + LIFE + "07" + FIVE);
+                        + ENCODED_LONG_FIVE);
         assertLayout(
-                new MemberMessage.Entries(life, SLOT, List.of(COMMAND), SLOT.next(), N2),
-                "0c" + LIFE + "07" + "01" + COMMAND_BYTES + "08" + "01" + "026e32");
+                new MemberMessage.CatchUp(generation, SLOT, 5),
+                "0b" + GENERATION_BYTES + "07" + ENCODED_LONG_FIVE);
+        assertLayout(
+                new MemberMessage.Entries(generation, SLOT, List.of(COMMAND), SLOT.next(), N2),
+                "0c" + GENERATION_BYTES + "07" + "01" + COMMAND_BYTES + "08" + "01" + "026e32");
         Snapshot snapshot =
                 new Snapshot(
-                        life,
+                        generation,
                         SLOT,
                         voters,
                         List.of(new Snapshot.Chosen(COMMAND.id(), SLOT, true)),
@@ -182,11 +194,11 @@ class PaxosCodecTest {
         assertLayout(
                 new MemberMessage.Install(snapshot),
                 "0d"
-                        + LIFE
+                        + GENERATION_BYTES
                         + "07"
                         + "01"
                         + "026e31"
-                        + FIVE
+                        + ENCODED_LONG_FIVE
                         + "01"
                         + "026e31"
                         + "00000000000000a1"
@@ -195,16 +207,20 @@ class PaxosCodecTest {
                         + "01"
                         + "01"
                         + "08");
-        assertLayout(new MemberMessage.Enrol(life, 5), "0e" + LIFE + FIVE);
-        assertLayout(new MemberMessage.Enrolled(life, 5, 5), "0f" + LIFE + FIVE + FIVE);
-        assertLayout(new MemberMessage.Superseded(life), "10" + LIFE);
+        assertLayout(
+                new MemberMessage.Enrol(generation, 5),
+                "0e" + GENERATION_BYTES + ENCODED_LONG_FIVE);
+        assertLayout(
+                new MemberMessage.Enrolled(generation, 5, 5),
+                "0f" + GENERATION_BYTES + ENCODED_LONG_FIVE + ENCODED_LONG_FIVE);
+        assertLayout(new MemberMessage.Superseded(generation), "10" + GENERATION_BYTES);
     }
 
     @Test
-    void aStateIsLaidOutForKeeps() {
+    void durableStateEncodingIsStable() {
         DurableState state =
                 DurableState.fresh(Snapshot.initial(Voters.initial(List.of(N1)), Bytes.EMPTY), 5)
-                        .with(new StateWrite.Noted(N2, 5))
+                        .with(new StateWrite.IncarnationSeen(N2, 5))
                         .with(new StateWrite.Enrolled())
                         .with(new StateWrite.Chosen(LogSlot.FIRST, COMMAND))
                         .with(
@@ -215,12 +231,12 @@ class PaxosCodecTest {
         assertThat(HexFormat.of().formatHex(DurableStateCodec.encode(state)))
                 .isEqualTo(
                         "01"
-                                + LIFE
-                                + FIVE
+                                + GENERATION_BYTES
+                                + ENCODED_LONG_FIVE
                                 + "01"
                                 + "01"
                                 + "026e32"
-                                + FIVE
+                                + ENCODED_LONG_FIVE
                                 + "03026e32"
                                 + VOTE_BYTES
                                 + initial

@@ -34,13 +34,17 @@ public final class PaxosExamples {
     private static final Gen<Bytes> BYTES = Gen.bytes(0, 20).map(Bytes::copyOf);
 
     private static final Gen<ProposalId> IDS =
-            random -> new ProposalId(NODES.from(random), random.nextLong(), SLOTS.from(random));
+            random ->
+                    new ProposalId(
+                            NODES.generate(random), random.nextLong(), SLOTS.generate(random));
 
     private static final Gen<Voters> VOTERS =
             random -> {
                 TreeMap<NodeId, Long> voters = new TreeMap<>();
-                for (int left = random.nextInt(Voters.MAX + 1); left > 0; left--) {
-                    voters.put(NODES.from(random), random.nextLong());
+                for (int remaining = random.nextInt(Voters.MAX_VOTERS + 1);
+                        remaining > 0;
+                        remaining--) {
+                    voters.put(NODES.generate(random), random.nextLong());
                 }
                 return new Voters(voters);
             };
@@ -48,65 +52,74 @@ public final class PaxosExamples {
     private static final Gen<Entry> ENTRIES =
             random ->
                     random.nextBoolean()
-                            ? new Entry.Command(IDS.from(random), BYTES.from(random))
+                            ? new Entry.Command(IDS.generate(random), BYTES.generate(random))
                             : new Entry.ChangeVoters(
-                                    IDS.from(random), VOTERS.from(random), VOTERS.from(random));
+                                    IDS.generate(random),
+                                    VOTERS.generate(random),
+                                    VOTERS.generate(random));
 
     private static final Gen<Vote> VOTES =
-            random -> new Vote(SLOTS.from(random), BALLOTS.from(random), ENTRIES.from(random));
+            random ->
+                    new Vote(
+                            SLOTS.generate(random),
+                            BALLOTS.generate(random),
+                            ENTRIES.generate(random));
 
     private static final Gen<Snapshot.Chosen> CHOSEN =
             random ->
-                    new Snapshot.Chosen(IDS.from(random), SLOTS.from(random), random.nextBoolean());
+                    new Snapshot.Chosen(
+                            IDS.generate(random), SLOTS.generate(random), random.nextBoolean());
 
     private static final Gen<Snapshot> SNAPSHOTS =
             random ->
                     new Snapshot(
-                            GENERATIONS.from(random),
-                            SLOTS.from(random),
-                            VOTERS.from(random),
-                            Gen.lists(CHOSEN, 0, 4).from(random),
-                            BYTES.from(random));
+                            GENERATIONS.generate(random),
+                            SLOTS.generate(random),
+                            VOTERS.generate(random),
+                            Gen.lists(CHOSEN, 0, 4).generate(random),
+                            BYTES.generate(random));
 
     /** All kinds of messages. */
     public static final Gen<LogMessage> MESSAGES =
             random -> {
-                Generation life = GENERATIONS.from(random);
-                LogSlot slot = SLOTS.from(random);
-                Ballot ballot = BALLOTS.from(random);
-                Entry entry = ENTRIES.from(random);
+                Generation generation = GENERATIONS.generate(random);
+                LogSlot slot = SLOTS.generate(random);
+                Ballot ballot = BALLOTS.generate(random);
+                Entry entry = ENTRIES.generate(random);
                 long number = random.nextLong();
                 return switch (random.nextInt(16)) {
-                    case 0 -> new PaxosMessage.Prepare(life, slot, ballot);
+                    case 0 -> new PaxosMessage.Prepare(generation, slot, ballot);
                     case 1 ->
                             new PaxosMessage.Promise(
-                                    life,
+                                    generation,
                                     slot,
                                     ballot,
                                     number,
-                                    random.nextBoolean() ? VOTES.from(random) : null);
-                    case 2 -> new PaxosMessage.Accept(life, slot, ballot, entry);
-                    case 3 -> new PaxosMessage.Accepted(life, slot, ballot, number);
-                    case 4 -> new PaxosMessage.Confirm(life, slot, ballot, number);
+                                    random.nextBoolean() ? VOTES.generate(random) : null);
+                    case 2 -> new PaxosMessage.Accept(generation, slot, ballot, entry);
+                    case 3 -> new PaxosMessage.Accepted(generation, slot, ballot, number);
+                    case 4 -> new PaxosMessage.Confirm(generation, slot, ballot, number);
                     case 5 ->
                             new PaxosMessage.Confirmed(
-                                    life, slot, ballot, number, random.nextLong());
-                    case 6 -> new PaxosMessage.Refuse(life, slot, ballot, BALLOTS.from(random));
-                    case 7 -> new PaxosMessage.Unadmitted(life, slot, ballot, number);
-                    case 8 -> new PaxosMessage.Chosen(life, slot, ballot, entry);
-                    case 9 -> new MemberMessage.Propose(life, entry);
-                    case 10 -> new MemberMessage.CatchUp(life, slot, number);
+                                    generation, slot, ballot, number, random.nextLong());
+                    case 6 ->
+                            new PaxosMessage.Refuse(
+                                    generation, slot, ballot, BALLOTS.generate(random));
+                    case 7 -> new PaxosMessage.Unadmitted(generation, slot, ballot, number);
+                    case 8 -> new PaxosMessage.Chosen(generation, slot, ballot, entry);
+                    case 9 -> new MemberMessage.Propose(generation, entry);
+                    case 10 -> new MemberMessage.CatchUp(generation, slot, number);
                     case 11 ->
                             new MemberMessage.Entries(
-                                    life,
+                                    generation,
                                     slot,
-                                    Gen.lists(ENTRIES, 0, 3).from(random),
-                                    SLOTS.from(random),
-                                    random.nextBoolean() ? NODES.from(random) : null);
-                    case 12 -> new MemberMessage.Install(SNAPSHOTS.from(random));
-                    case 13 -> new MemberMessage.Enrol(life, number);
-                    case 14 -> new MemberMessage.Enrolled(life, number, random.nextLong());
-                    default -> new MemberMessage.Superseded(life);
+                                    Gen.lists(ENTRIES, 0, 3).generate(random),
+                                    SLOTS.generate(random),
+                                    random.nextBoolean() ? NODES.generate(random) : null);
+                    case 12 -> new MemberMessage.Install(SNAPSHOTS.generate(random));
+                    case 13 -> new MemberMessage.Enrol(generation, number);
+                    case 14 -> new MemberMessage.Enrolled(generation, number, random.nextLong());
+                    default -> new MemberMessage.Superseded(generation);
                 };
             };
 
@@ -114,20 +127,20 @@ public final class PaxosExamples {
     static final Gen<DurableState> STATES =
             random -> {
                 TreeMap<LogSlot, Entry> entries = new TreeMap<>();
-                LogSlot slot = SLOTS.from(random);
-                for (int left = random.nextInt(4); left > 0; left--) {
-                    entries.put(slot, ENTRIES.from(random));
+                LogSlot slot = SLOTS.generate(random);
+                for (int remaining = random.nextInt(4); remaining > 0; remaining--) {
+                    entries.put(slot, ENTRIES.generate(random));
                     slot = slot.next();
                 }
                 return new DurableState(
                         random.nextLong() | 1,
                         random.nextBoolean(),
-                        VOTERS.from(random).incarnations(),
+                        VOTERS.generate(random).incarnations(),
                         new AcceptorState(
-                                        BALLOTS.from(random),
-                                        random.nextBoolean() ? VOTES.from(random) : null)
-                                .asVotes(),
-                        SNAPSHOTS.from(random),
+                                        BALLOTS.generate(random),
+                                        random.nextBoolean() ? VOTES.generate(random) : null)
+                                .normalized(),
+                        SNAPSHOTS.generate(random),
                         entries);
             };
 

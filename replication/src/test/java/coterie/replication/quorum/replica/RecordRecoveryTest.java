@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.NoRoom;
 import coterie.replication.shard.NodeSettings;
+import coterie.replication.shard.RecordMemoryPressure;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
@@ -16,61 +16,63 @@ import org.junit.jupiter.api.Test;
 /** How a replica makes a damaged record trustworthy again, where it cannot. */
 class RecordRecoveryTest {
 
-    private static final long PAUSE_MILLIS = RecordRecovery.PAUSE_NANOS / 1_000_000;
+    private static final long RETRY_DELAY_MILLIS = RecordRecovery.RETRY_DELAY_NANOS / 1_000_000;
 
     @Test
-    void oneThatFailedIsNotBegunAgainWithEveryRead() {
-        ShardFixture stage = new ShardFixture(3, 8);
+    void failedRecoveryIsNotRetriedBeforeTheRetryDelay() {
+        ShardFixture fixture = new ShardFixture(3, 8);
         Key key = ShardFixture.key(1);
-        stage.store(stage.one(), key, ShardFixture.written(1));
-        stage.restartOne(); // what is in the log goes into the tables, where it can rot
-        assertThat(stage.diskOfOne().corrupt(stage.ring().partitioner().of(key), key)).isTrue();
-        stage.distort(message ->
-                message instanceof PeerReply.ReadReply held
+        fixture.store(fixture.n1(), key, ShardFixture.siblingsWithCounter(1));
+        fixture.restartN1(); // what is in the log goes into the tables, where it can rot
+        assertThat(fixture.diskOfN1().corrupt(fixture.ring().partitioner().of(key), key)).isTrue();
+        fixture.rewriteMessagesFromN2(message ->
+                message instanceof PeerReply.ReadReply reply
                         ? new PeerReply.Refused(
-                                held.id(), ShardFixture.EPOCH, PeerReply.Reason.OVERLOADED)
+                                reply.id(), ShardFixture.EPOCH, PeerReply.Reason.OVERLOADED)
                         : message);
 
-        readAtOne(stage, key, 10);
-        assertThat(stage.saidTo(ShardFixture.TWO, PeerRequest.Read.class)).hasSize(1);
-        stage.pass(PAUSE_MILLIS);
-        readAtOne(stage, key, 1);
-        assertThat(stage.saidTo(ShardFixture.TWO, PeerRequest.Read.class)).hasSize(2);
+        readOnFirstNode(fixture, key, 10);
+        assertThat(fixture.sentTo(ShardFixture.N2, PeerRequest.Read.class)).hasSize(1);
+        fixture.advanceMillis(RETRY_DELAY_MILLIS);
+        readOnFirstNode(fixture, key, 1);
+        assertThat(fixture.sentTo(ShardFixture.N2, PeerRequest.Read.class)).hasSize(2);
     }
 
-    private static void readAtOne(ShardFixture stage, Key key, int times) {
+    private static void readOnFirstNode(ShardFixture fixture, Key key, int times) {
         for (int i = 0; i < times; i++) {
-            stage.one()
+            fixture.n1()
                     .shard()
                     .serve(
-                            ShardFixture.TWO,
-                            PeerRequest.Read.ofAll(i + 1, ShardFixture.EPOCH, key));
-            stage.pass(20);
+                            ShardFixture.N2,
+                            PeerRequest.Read.requiringFullVerification(
+                                    i + 1, ShardFixture.EPOCH, key));
+            fixture.advanceMillis(20);
         }
     }
 
     @Test
-    void aLargeRecordIsVerifiedOnlyWhenTheNodeHasRoomForIt() {
-        ShardFixture stage = new ShardFixture(2, 8);
+    void largeRecordIsRecoveredOnlyWhenMemoryIsAvailable() {
+        ShardFixture fixture = new ShardFixture(2, 8);
         Key key = ShardFixture.key(1);
         Content large = new Content("t", new byte[1 << 20]);
-        stage.two()
+        fixture.n2()
                 .engine()
                 .update(
                         key,
-                        new CoordinatedWrite(null, large, 0, 2, NodeSettings.DEFAULT.siblings()),
+                        new CoordinatedWrite(
+                                null, large, 0, 2, NodeSettings.DEFAULT.siblingLimits()),
                         _ -> {});
-        stage.store(stage.one(), key, ShardFixture.written(1));
-        stage.restartOne();
-        assertThat(stage.diskOfOne().corrupt(stage.ring().partitioner().of(key), key)).isTrue();
-        Runnable free = NoRoom.in(stage.one().node());
+        fixture.store(fixture.n1(), key, ShardFixture.siblingsWithCounter(1));
+        fixture.restartN1();
+        assertThat(fixture.diskOfN1().corrupt(fixture.ring().partitioner().of(key), key)).isTrue();
+        Runnable releaseMemory = RecordMemoryPressure.exhaust(fixture.n1().node());
 
-        readAtOne(stage, key, 3);
-        assertThat(stage.count(Event.KEY_VERIFIED)).isZero();
+        readOnFirstNode(fixture, key, 3);
+        assertThat(fixture.count(Event.KEY_VERIFIED)).isZero();
 
-        free.run();
-        stage.pass(PAUSE_MILLIS);
-        readAtOne(stage, key, 3);
-        assertThat(stage.count(Event.KEY_VERIFIED)).isPositive();
+        releaseMemory.run();
+        fixture.advanceMillis(RETRY_DELAY_MILLIS);
+        readOnFirstNode(fixture, key, 3);
+        assertThat(fixture.count(Event.KEY_VERIFIED)).isPositive();
     }
 }

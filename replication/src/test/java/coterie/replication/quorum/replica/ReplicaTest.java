@@ -11,7 +11,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.StoredRecord;
 import coterie.storage.table.ShardTable;
 import java.util.List;
@@ -24,150 +24,167 @@ class ReplicaTest {
     private static final Epoch OTHER_EPOCH = new Epoch(99);
     private static final int TIMEOUT_MILLIS = 1_000;
 
-    private final ShardFixture stage = new ShardFixture(12, 32);
+    private final ShardFixture fixture = new ShardFixture(12, 32);
 
     @Test
-    void takesAHintOfAPartitionThatItHolds() {
-        stage.one()
-                .shard()
-                .serve(ShardFixture.TWO, delivery(keyOf(ShardFixture.ONE, 2), ShardFixture.EPOCH));
-        stage.pass(100);
-
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.Delivered.class)).hasSize(1);
-        assertThat(stage.diskOfOne().found(ShardTable.RECORDS)).hasSize(1);
-    }
-
-    @Test
-    void rejectsAHintOfFewerCopiesThanItsPlaceInTheListIsFor() {
-        stage.one()
-                .shard()
-                .serve(ShardFixture.TWO, delivery(keyOf(ShardFixture.ONE, 3), ShardFixture.EPOCH));
-
-        assertRejected(Reason.MISDIRECTED);
-    }
-
-    @Test
-    void rejectsAHintOfAPartitionThatItDoesNotHold() {
-        stage.one()
+    void acceptsDeliveredHintForAPartitionThatItReplicates() {
+        fixture.n1()
                 .shard()
                 .serve(
-                        ShardFixture.TWO,
-                        delivery(keyOf(ShardFixture.ONE, false), ShardFixture.EPOCH));
+                        ShardFixture.N2,
+                        hintDelivery(keyOf(ShardFixture.N1, 2), ShardFixture.EPOCH));
+        fixture.advanceMillis(100);
+
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.HintDelivered.class)).hasSize(1);
+        assertThat(fixture.diskOfN1().recoverableRows(ShardTable.RECORDS)).hasSize(1);
+    }
+
+    @Test
+    void rejectsDeliveredHintWhenItIsNotAmongTheFirstNReplicas() {
+        fixture.n1()
+                .shard()
+                .serve(
+                        ShardFixture.N2,
+                        hintDelivery(keyOf(ShardFixture.N1, 3), ShardFixture.EPOCH));
 
         assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
-    void saysThatTheRingMayBeToBlameWhereAHintOfANeighbouringEpochIsNotForIt() {
-        stage.one()
+    void rejectsDeliveredHintForAPartitionThatItDoesNotReplicate() {
+        fixture.n1()
                 .shard()
-                .serve(ShardFixture.TWO, delivery(keyOf(ShardFixture.ONE, false), OTHER_EPOCH));
+                .serve(
+                        ShardFixture.N2,
+                        hintDelivery(keyOf(ShardFixture.N1, false), ShardFixture.EPOCH));
+
+        assertRejected(Reason.MISDIRECTED);
+    }
+
+    @Test
+    void rejectsMisdirectedDeliveryFromAnotherEpochAsEpochMismatch() {
+        fixture.n1()
+                .shard()
+                .serve(ShardFixture.N2, hintDelivery(keyOf(ShardFixture.N1, false), OTHER_EPOCH));
 
         assertRejected(Reason.OTHER_EPOCH);
     }
 
     @Test
-    void keepsAHintForAReplicaOfThePartition() {
-        stage.one()
-                .shard()
-                .serve(ShardFixture.TWO, write(keyOf(ShardFixture.TWO, true), ShardFixture.TWO));
-        stage.pass(100);
-
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.Stored.class)).hasSize(1);
-        assertThat(stage.one().engine().hintCounts()).hasSize(1);
-    }
-
-    @Test
-    void keepsNoHintForANodeThatDoesNotHoldThePartition() {
-        stage.one()
-                .shard()
-                .serve(ShardFixture.TWO, write(keyOf(ShardFixture.TWO, false), ShardFixture.TWO));
-
-        assertRejected(Reason.MISDIRECTED);
-    }
-
-    @Test
-    void keepsNoHintForANodeThatIsNoMember() {
-        NodeId stranger = new NodeId("stranger");
-        stage.one().shard().serve(ShardFixture.TWO, write(keyOf(ShardFixture.TWO, true), stranger));
-
-        assertRejected(Reason.MISDIRECTED);
-    }
-
-    @Test
-    void takesNoHintForItselfOfAPartitionThatItDoesNotHold() {
-        stage.one()
-                .shard()
-                .serve(ShardFixture.TWO, write(keyOf(ShardFixture.ONE, false), ShardFixture.ONE));
-
-        assertRejected(Reason.MISDIRECTED);
-    }
-
-    @Test
-    void keepsNoHintOfANeighbouringEpochForANodeThatDoesNotHoldThePartition() {
-        Key key = keyOf(ShardFixture.TWO, false);
-        stage.one()
+    void storesHintForAReplicaOfThePartition() {
+        fixture.n1()
                 .shard()
                 .serve(
-                        ShardFixture.TWO,
+                        ShardFixture.N2,
+                        fallbackWrite(keyOf(ShardFixture.N2, true), ShardFixture.N2));
+        fixture.advanceMillis(100);
+
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.Stored.class)).hasSize(1);
+        assertThat(fixture.n1().engine().hintBacklogs()).hasSize(1);
+    }
+
+    @Test
+    void rejectsHintWhoseTargetIsNotAReplica() {
+        fixture.n1()
+                .shard()
+                .serve(
+                        ShardFixture.N2,
+                        fallbackWrite(keyOf(ShardFixture.N2, false), ShardFixture.N2));
+
+        assertRejected(Reason.MISDIRECTED);
+    }
+
+    @Test
+    void rejectsHintWhoseTargetIsNotAMember() {
+        NodeId nonMember = new NodeId("stranger");
+        fixture.n1()
+                .shard()
+                .serve(ShardFixture.N2, fallbackWrite(keyOf(ShardFixture.N2, true), nonMember));
+
+        assertRejected(Reason.MISDIRECTED);
+    }
+
+    @Test
+    void rejectsHintForItselfWhenItIsNotAReplica() {
+        fixture.n1()
+                .shard()
+                .serve(
+                        ShardFixture.N2,
+                        fallbackWrite(keyOf(ShardFixture.N1, false), ShardFixture.N1));
+
+        assertRejected(Reason.MISDIRECTED);
+    }
+
+    @Test
+    void rejectsHintForANonReplicaFromAnotherEpochAsEpochMismatch() {
+        Key key = keyOf(ShardFixture.N2, false);
+        fixture.n1()
+                .shard()
+                .serve(
+                        ShardFixture.N2,
                         new WriteRequest.Replicate(
                                 1,
                                 OTHER_EPOCH,
                                 key,
-                                new SharedRecord(ShardFixture.written(1), 3),
-                                ShardFixture.TWO,
+                                new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3),
+                                ShardFixture.N2,
                                 TIMEOUT_MILLIS));
 
         assertRejected(Reason.OTHER_EPOCH);
     }
 
     private void assertRejected(Reason reason) {
-        stage.pass(100);
-        assertThat(stage.said(ShardFixture.ONE, PeerReply.class))
+        fixture.advanceMillis(100);
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class))
                 .containsExactly(new PeerReply.Refused(1, ShardFixture.EPOCH, reason));
-        assertThat(stage.count(Event.MISDIRECTED)).isEqualTo(1);
-        assertThat(stage.diskOfOne().found(ShardTable.RECORDS)).isEmpty();
-        for (ShardTable table : ShardTable.BESIDE) {
-            assertThat(stage.diskOfOne().found(table)).as("%s", table).isEmpty();
+        assertThat(fixture.count(Event.MISDIRECTED)).isEqualTo(1);
+        assertThat(fixture.diskOfN1().recoverableRows(ShardTable.RECORDS)).isEmpty();
+        for (ShardTable table : ShardTable.SIDE_TABLES) {
+            assertThat(fixture.diskOfN1().recoverableRows(table)).as("%s", table).isEmpty();
         }
     }
 
-    private static PeerRequest<?> delivery(Key key, Epoch epoch) {
-        return new WriteRequest.Deliver(
-                1, epoch, key, new SharedRecord(ShardFixture.written(1), 3), TIMEOUT_MILLIS);
+    private static PeerRequest<?> hintDelivery(Key key, Epoch epoch) {
+        return new WriteRequest.DeliverHint(
+                1,
+                epoch,
+                key,
+                new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3),
+                TIMEOUT_MILLIS);
     }
 
-    private static PeerRequest<?> write(Key key, @Nullable NodeId hintFor) {
+    private static PeerRequest<?> fallbackWrite(Key key, @Nullable NodeId hintFor) {
         return new WriteRequest.Replicate(
                 1,
                 ShardFixture.EPOCH,
                 key,
-                new SharedRecord(ShardFixture.written(1), 3),
+                new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3),
                 hintFor,
                 TIMEOUT_MILLIS);
     }
 
     /** A key in whose preference list the node has this place, counted from 0. */
-    private Key keyOf(NodeId node, int place) {
+    private Key keyOf(NodeId node, int position) {
         for (int i = 0; ; i++) {
             Key key = ShardFixture.key(i);
-            if (replicasOf(key).indexOf(node) == place) {
+            if (replicasOf(key).indexOf(node) == position) {
                 return key;
             }
         }
     }
 
     private List<NodeId> replicasOf(Key key) {
-        return stage.ring()
-                .preferenceList(stage.ring().partitioner().of(key), StoredRecord.MAX_COPIES)
+        return fixture.ring()
+                .preferenceList(
+                        fixture.ring().partitioner().of(key), StoredRecord.MAX_REPLICA_COUNT)
                 .primaries();
     }
 
     /** A key of a partition that the node holds, or does not hold. */
-    private Key keyOf(NodeId node, boolean holds) {
+    private Key keyOf(NodeId node, boolean isReplica) {
         for (int i = 0; ; i++) {
             Key key = ShardFixture.key(i);
-            if (replicasOf(key).contains(node) == holds) {
+            if (replicasOf(key).contains(node) == isReplica) {
                 return key;
             }
         }

@@ -13,7 +13,7 @@ import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import java.util.List;
@@ -25,94 +25,108 @@ class HintsAcrossEpochsTest {
 
     private static final NodeId JOINER = ScriptedCluster.id("n5");
 
-    private final ScriptedCluster troupe = new ScriptedCluster(4, 32);
+    private final ScriptedCluster cluster = new ScriptedCluster(4, 32);
     private final RingChange join = new RingChange.Join(Member.of(JOINER));
-    private final Ring before = troupe.membership().ring();
-    private final Ring after = join.appliedTo(before);
+    private final Ring oldRing = cluster.membership().ring();
+    private final Ring newRing = join.appliedTo(oldRing);
 
     /** The joiner becomes its first replica, and the second is one of the old first two. */
     private final Key key =
             IntStream.range(0, 1_000)
                     .mapToObj(ShardFixture::key)
-                    .filter(one -> ScriptedCluster.list(after, one).getFirst().equals(JOINER))
-                    .filter(one ->
-                            ScriptedCluster.primaries(before, one, 2)
-                                    .contains(ScriptedCluster.list(after, one).get(1)))
+                    .filter(candidate ->
+                            ScriptedCluster.possibleReplicas(newRing, candidate)
+                                    .getFirst()
+                                    .equals(JOINER))
+                    .filter(candidate ->
+                            ScriptedCluster.primaries(oldRing, candidate, 2)
+                                    .contains(
+                                            ScriptedCluster.possibleReplicas(newRing, candidate)
+                                                    .get(1)))
                     .findFirst()
                     .orElseThrow();
 
-    private final NodeId oldFirst = ScriptedCluster.list(before, key).getFirst();
-    private final String keeper = ScriptedCluster.list(before, key).getLast().value();
+    private final NodeId oldFirstReplica =
+            ScriptedCluster.possibleReplicas(oldRing, key).getFirst();
+    private final String hintHolder =
+            ScriptedCluster.possibleReplicas(oldRing, key).getLast().value();
 
     /** Takes the join to its second step, and then stores a hint for a target that is down. */
-    private void keepHint(NodeId target, int copies) {
-        troupe.start(JOINER.value());
-        troupe.begin(join);
-        troupe.advance();
-        troupe.crash(target.value());
-        troupe.pass(20_000);
-        StoreHint hint = new StoreHint(new SharedRecord(ShardFixture.written(1), copies), true);
-        troupe.update(keeper, new Slot.Hint(target, key), hint);
+    private void switchRingAndStoreHint(NodeId target, int replicaCount) {
+        cluster.start(JOINER.value());
+        cluster.beginRingChange(join);
+        cluster.advanceRingChange();
+        cluster.crash(target.value());
+        cluster.advanceMillis(20_000);
+        StoreHint hint =
+                new StoreHint(
+                        new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), replicaCount),
+                        true);
+        cluster.update(hintHolder, new Slot.Hint(target, key), hint);
     }
 
     @Test
-    void aHintForATargetThatLosesItsPlaceWaitsForTheEndAndThenGoesToTheNewReplica() {
-        keepHint(oldFirst, 1);
-        troupe.start(oldFirst.value());
-        troupe.pass(40_000);
-        assertThat(List.of(oldFirst, JOINER)).noneMatch(node -> troupe.holds(node, key));
+    void hintForAnOutgoingReplicaIsReroutedOnlyAfterTheChangeCompletes() {
+        switchRingAndStoreHint(oldFirstReplica, 1);
+        cluster.start(oldFirstReplica.value());
+        cluster.advanceMillis(40_000);
+        assertThat(List.of(oldFirstReplica, JOINER))
+                .noneMatch(node -> cluster.hasRecord(node, key));
 
-        troupe.advance();
-        troupe.pass(40_000);
+        cluster.advanceRingChange();
+        cluster.advanceMillis(40_000);
 
-        assertThat(troupe.holds(JOINER, key)).isTrue();
-        assertThat(troupe.count(Event.HINT_REROUTED)).isEqualTo(1);
+        assertThat(cluster.hasRecord(JOINER, key)).isTrue();
+        assertThat(cluster.count(Event.HINT_REROUTED)).isEqualTo(1);
     }
 
     @Test
-    void aReroutedHintThatOnlyTheJoinerTookSurvivesTheCancellation() {
-        NodeId noReplica = ScriptedCluster.list(before, key).get(1);
-        keepHint(noReplica, 1);
-        troupe.start(noReplica.value());
-        troupe.pass(40_000);
-        assertThat(troupe.holds(JOINER, key)).isTrue();
+    void reroutedHintStoredOnlyByTheJoinerSurvivesCancellation() {
+        NodeId nonReplica = ScriptedCluster.possibleReplicas(oldRing, key).get(1);
+        switchRingAndStoreHint(nonReplica, 1);
+        cluster.start(nonReplica.value());
+        cluster.advanceMillis(40_000);
+        assertThat(cluster.hasRecord(JOINER, key)).isTrue();
 
-        troupe.crash(JOINER.value());
-        troupe.cancel();
-        troupe.advance();
-        troupe.pass(40_000);
+        cluster.crash(JOINER.value());
+        cluster.cancelRingChange();
+        cluster.advanceRingChange();
+        cluster.advanceMillis(40_000);
 
-        assertThat(troupe.holds(oldFirst, key)).isTrue();
+        assertThat(cluster.hasRecord(oldFirstReplica, key)).isTrue();
     }
 
     @Test
     void anExpiredHintIsNotOfferedToTheJoinerAlone() {
-        keepHint(ScriptedCluster.list(after, key).get(1), 2);
+        switchRingAndStoreHint(ScriptedCluster.possibleReplicas(newRing, key).get(1), 2);
 
-        troupe.jumpWallClocks(HintSettings.DEFAULT.maxAgeMillis());
-        troupe.pass(40_000);
-        assertThat(troupe.count(Event.HINT_OFFERED)).isZero();
+        cluster.jumpWallClocks(HintSettings.DEFAULT.maxAgeMillis());
+        cluster.advanceMillis(40_000);
+        assertThat(cluster.count(Event.HINT_STORED_BY_OTHER_PRIMARY)).isZero();
 
-        troupe.advance();
-        troupe.pass(40_000);
-        assertThat(troupe.count(Event.HINT_OFFERED)).isEqualTo(1);
+        cluster.advanceRingChange();
+        cluster.advanceMillis(40_000);
+        assertThat(cluster.count(Event.HINT_STORED_BY_OTHER_PRIMARY)).isEqualTo(1);
     }
 
     @Test
-    void aMissedHintIsMadeGoodOnlyInASettledRing() {
-        troupe.begin(join);
-        PendingRepair missed =
+    void repairForADroppedHintCompletesOnlyInASettledRing() {
+        cluster.beginRingChange(join);
+        PendingRepair pendingRepair =
                 new PendingRepair(
-                        before.partitioner().of(key), oldFirst, PendingRepair.Reason.MISSED_HINT);
-        troupe.engine(keeper).change(new PendingRepairChange.Note(missed), () -> {});
-        troupe.pass(40_000);
-        assertThat(troupe.engine(keeper).owed()).containsKey(missed);
+                        oldRing.partitioner().of(key),
+                        oldFirstReplica,
+                        PendingRepair.Reason.MISSED_HINT);
+        cluster.engine(hintHolder)
+                .updatePendingRepairs(new PendingRepairChange.MarkPending(pendingRepair), () -> {});
+        cluster.advanceMillis(40_000);
+        assertThat(cluster.engine(hintHolder).pendingRepairs()).containsKey(pendingRepair);
 
-        troupe.cancel();
-        List.copyOf(troupe.membership().dropping().keySet())
-                .forEach(node -> troupe.dropped(node.value()));
-        troupe.pass(40_000);
+        cluster.cancelRingChange();
+        List.copyOf(cluster.membership().pendingDrops().keySet())
+                .forEach(node -> cluster.confirmDropped(node.value()));
+        cluster.advanceMillis(40_000);
 
-        assertThat(troupe.engine(keeper).owed()).doesNotContainKey(missed);
+        assertThat(cluster.engine(hintHolder).pendingRepairs()).doesNotContainKey(pendingRepair);
     }
 }

@@ -7,7 +7,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Merge;
 import coterie.storage.RecordLookup;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -17,51 +17,54 @@ import org.junit.jupiter.api.Test;
 class HandoverScanTest {
 
     @Test
-    void findsNothingOutWhereTheEngineHasTooMuchToDoAndGoesOnLater() {
-        ShardFixture stage = new ShardFixture(2, 32);
+    void handoverRetriesItsScanUntilTheEngineIsNoLongerOverloaded() {
+        ShardFixture fixture = new ShardFixture(2, 32);
         Key key =
                 IntStream.range(0, 10_000)
                         .mapToObj(ShardFixture::key)
-                        .filter(one ->
-                                primaries(stage, one)
-                                        .equals(List.of(ShardFixture.TWO, ShardFixture.ONE)))
+                        .filter(candidate ->
+                                primaries(fixture, candidate)
+                                        .equals(List.of(ShardFixture.N2, ShardFixture.N1)))
                         .findFirst()
                         .orElseThrow();
-        stage.one()
+        fixture.n1()
                 .engine()
                 .update(
                         key,
-                        new Merge(new SharedRecord(ShardFixture.written(1), 1), false),
+                        new Merge(
+                                new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 1),
+                                false),
                         _ -> {});
-        stage.pass(20);
-        List<Boolean> nothingLeft = new ArrayList<>();
-        stage.engineHears(name -> !name.equals("Scan"));
+        fixture.advanceMillis(20);
+        List<Boolean> results = new ArrayList<>();
+        fixture.setEngineCallFilter(name -> !name.equals("Scan"));
         Handover handover =
                 new Handover(
-                        stage.one().context(),
-                        stage.one().completeness(),
-                        stage.ring().partitioner().of(key),
+                        fixture.n1().context(),
+                        fixture.n1().dataLossTracker(),
+                        fixture.ring().partitioner().of(key),
                         true);
-        handover.attempt(nothingLeft::add);
-        stage.pass(1_000);
-        stage.engineHears(_ -> true);
-        assertThat(nothingLeft).isEmpty();
+        handover.attempt(results::add);
+        fixture.advanceMillis(1_000);
+        fixture.setEngineCallFilter(_ -> true);
+        assertThat(results).isEmpty();
 
-        stage.pass(2_000);
+        fixture.advanceMillis(2_000);
 
-        assertThat(nothingLeft).containsExactly(true);
-        assertThat(held(stage.one(), stage, key)).isInstanceOf(RecordLookup.Missing.class);
-        assertThat(held(stage.two(), stage, key)).isInstanceOf(RecordLookup.Found.class);
+        assertThat(results).containsExactly(true);
+        assertThat(readLocal(fixture.n1(), fixture, key)).isInstanceOf(RecordLookup.Missing.class);
+        assertThat(readLocal(fixture.n2(), fixture, key)).isInstanceOf(RecordLookup.Found.class);
     }
 
-    private static List<NodeId> primaries(ShardFixture stage, Key key) {
-        return stage.ring().preferenceList(stage.ring().partitioner().of(key), 2).primaries();
+    private static List<NodeId> primaries(ShardFixture fixture, Key key) {
+        return fixture.ring().preferenceList(fixture.ring().partitioner().of(key), 2).primaries();
     }
 
-    private static RecordLookup held(ShardFixture.Actors at, ShardFixture stage, Key key) {
-        List<RecordLookup> heard = new ArrayList<>();
-        at.engine().read(key, heard::add);
-        stage.pass(20);
-        return heard.getFirst();
+    private static RecordLookup readLocal(
+            ShardFixture.FixtureNode node, ShardFixture fixture, Key key) {
+        List<RecordLookup> lookups = new ArrayList<>();
+        node.engine().read(key, lookups::add);
+        fixture.advanceMillis(20);
+        return lookups.getFirst();
     }
 }

@@ -15,7 +15,7 @@ import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.storage.RecordLookup;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.Content;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -25,285 +25,304 @@ import org.junit.jupiter.api.Test;
 class TransfersTest {
 
     private static final int PARTITIONS = 8;
-    private static final int COPIES = 3;
+    private static final int REPLICA_COUNT = 3;
     private static final List<Key> KEYS =
             IntStream.range(0, 60).mapToObj(ShardFixture::key).toList();
 
-    private final ScriptedCluster troupe = new ScriptedCluster(3, PARTITIONS);
+    private final ScriptedCluster cluster = new ScriptedCluster(3, PARTITIONS);
 
     /** Each key is held by one node alone, as after writes of W = 1. */
-    private void scatter() {
+    private void storeEachKeyOnOneNode() {
         for (int i = 0; i < KEYS.size(); i++) {
-            troupe.store("n" + (1 + i % 3), KEYS.get(i), ShardFixture.written(i + 1), COPIES);
+            cluster.store(
+                    "n" + (1 + i % 3),
+                    KEYS.get(i),
+                    ShardFixture.siblingsWithCounter(i + 1),
+                    REPLICA_COUNT);
         }
     }
 
     private void assertNewReplicasHoldAll() {
-        Ring before = troupe.membership().ring();
-        Ring next = troupe.next();
-        int made = 0;
+        Ring before = cluster.membership().ring();
+        Ring next = cluster.targetRing();
+        int newReplicas = 0;
         for (Key key : KEYS) {
-            for (NodeId node : ScriptedCluster.primaries(next, key, COPIES)) {
-                if (!ScriptedCluster.primaries(before, key, COPIES).contains(node)) {
-                    assertThat(troupe.holds(node, key)).as("%s at %s", key, node).isTrue();
-                    made++;
+            for (NodeId node : ScriptedCluster.primaries(next, key, REPLICA_COUNT)) {
+                if (!ScriptedCluster.primaries(before, key, REPLICA_COUNT).contains(node)) {
+                    assertThat(cluster.hasRecord(node, key)).as("%s at %s", key, node).isTrue();
+                    newReplicas++;
                 }
             }
         }
-        assertThat(made).isPositive();
+        assertThat(newReplicas).isPositive();
     }
 
     @Test
-    void aNewReplicaGetsAllThatAnyOldReplicaAloneHolds() {
-        scatter();
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.pass(5_000);
-        assertThat(troupe.status("n4").fetchesLeft()).isPositive();
-        assertThat(troupe.count(Event.REPLICA_MADE)).isZero();
+    void newReplicaReceivesRecordsHeldByOnlyOneOldReplica() {
+        storeEachKeyOnOneNode();
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.transferStatus("n4").fetchesLeft()).isPositive();
+        assertThat(cluster.count(Event.REPLICA_TRANSFER_COMPLETED)).isZero();
 
-        troupe.allMayFetch();
-        troupe.pass(30_000);
+        cluster.allowTransfers();
+        cluster.advanceMillis(30_000);
 
-        assertThat(troupe.fetchesLeft()).isZero();
+        assertThat(cluster.fetchesLeft()).isZero();
         assertNewReplicasHoldAll();
-        assertThat(troupe.status("n4").keysDone()).isPositive();
-        assertThat(troupe.status("n4").running()).isEmpty();
+        assertThat(cluster.transferStatus("n4").keysFetched()).isPositive();
+        assertThat(cluster.transferStatus("n4").running()).isEmpty();
     }
 
     @Test
-    void whatIsToBeFetchedIsCountedAsSoonAsTheChangeBegins() {
-        troupe.start("n4");
+    void pendingFetchesAreReportedAsSoonAsTheChangeBegins() {
+        cluster.start("n4");
 
-        troupe.join("n4");
+        cluster.join("n4");
 
-        assertThat(troupe.status("n4").epoch()).isEqualTo(troupe.membership().epoch());
-        assertThat(troupe.status("n4").fetchesLeft()).isPositive();
+        assertThat(cluster.transferStatus("n4").epoch()).isEqualTo(cluster.membership().epoch());
+        assertThat(cluster.transferStatus("n4").fetchesLeft()).isPositive();
     }
 
     @Test
-    void anOldReplicaThatIsAwayIsWaitedFor() {
-        scatter();
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.crash("n2");
-        troupe.allMayFetch();
-        troupe.pass(60_000);
-        assertThat(troupe.status("n4").fetchesLeft()).isPositive();
+    void fetchWaitsForAnOldReplicaThatIsDown() {
+        storeEachKeyOnOneNode();
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.crash("n2");
+        cluster.allowTransfers();
+        cluster.advanceMillis(60_000);
+        assertThat(cluster.transferStatus("n4").fetchesLeft()).isPositive();
 
-        troupe.start("n2");
-        troupe.allMayFetch();
-        troupe.pass(60_000);
+        cluster.start("n2");
+        cluster.allowTransfers();
+        cluster.advanceMillis(60_000);
 
-        assertThat(troupe.fetchesLeft()).isZero();
+        assertThat(cluster.fetchesLeft()).isZero();
         assertNewReplicasHoldAll();
     }
 
     @Test
     void aDeadMemberThatTheChangeRemovesIsNotWaitedFor() {
-        ScriptedCluster four = new ScriptedCluster(4, PARTITIONS);
+        ScriptedCluster fourNodes = new ScriptedCluster(4, PARTITIONS);
         for (int i = 0; i < KEYS.size(); i++) {
             List<NodeId> primaries =
-                    ScriptedCluster.primaries(four.membership().ring(), KEYS.get(i), COPIES);
+                    ScriptedCluster.primaries(
+                            fourNodes.membership().ring(), KEYS.get(i), REPLICA_COUNT);
             NodeId holder =
                     primaries.stream().filter(n -> !n.value().equals("n2")).findFirst().get();
-            four.store(holder.value(), KEYS.get(i), ShardFixture.written(i + 1), COPIES);
+            fourNodes.store(
+                    holder.value(),
+                    KEYS.get(i),
+                    ShardFixture.siblingsWithCounter(i + 1),
+                    REPLICA_COUNT);
         }
-        four.crash("n2");
-        four.begin(new RingChange.Remove(ScriptedCluster.id("n2"), false));
-        four.allMayFetch();
-        four.pass(60_000);
+        fourNodes.crash("n2");
+        fourNodes.beginRingChange(new RingChange.Remove(ScriptedCluster.id("n2"), false));
+        fourNodes.allowTransfers();
+        fourNodes.advanceMillis(60_000);
 
-        assertThat(four.fetchesLeft()).isZero();
-        assertThat(four.count(Event.REPLICA_MADE)).isPositive();
+        assertThat(fourNodes.fetchesLeft()).isZero();
+        assertThat(fourNodes.count(Event.REPLICA_TRANSFER_COMPLETED)).isPositive();
         for (Key key : KEYS) {
-            for (NodeId node : ScriptedCluster.primaries(four.next(), key, COPIES)) {
+            for (NodeId node :
+                    ScriptedCluster.primaries(fourNodes.targetRing(), key, REPLICA_COUNT)) {
                 boolean isNew =
-                        !ScriptedCluster.primaries(four.membership().ring(), key, COPIES)
+                        !ScriptedCluster.primaries(
+                                        fourNodes.membership().ring(), key, REPLICA_COUNT)
                                 .contains(node);
-                assertThat(!isNew || four.holds(node, key)).as("%s at %s", key, node).isTrue();
+                assertThat(!isNew || fourNodes.hasRecord(node, key))
+                        .as("%s at %s", key, node)
+                        .isTrue();
             }
         }
     }
 
     /** Pages end after half a mebibyte, so each of these takes one of its own. */
     @Test
-    void anObjectLargerThanAPageTravelsAlone() {
+    void largeRecordsAreSentOnePerPage() {
         byte[] large = new byte[400 << 10];
         for (int i = 0; i < 12; i++) {
-            troupe.store(
+            cluster.store(
                     "n1",
                     KEYS.get(i),
-                    ShardFixture.written(i + 1, new Content("t", large)),
-                    COPIES);
+                    ShardFixture.siblingsWithCounter(i + 1, new Content("t", large)),
+                    REPLICA_COUNT);
         }
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(60_000);
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(60_000);
 
-        assertThat(troupe.fetchesLeft()).isZero();
+        assertThat(cluster.fetchesLeft()).isZero();
         List<RepairReply.Records> pages =
                 List.of("n1", "n2", "n3").stream()
-                        .flatMap(node -> troupe.said(node, RepairReply.Records.class).stream())
+                        .flatMap(node -> cluster.sentBy(node, RepairReply.Records.class).stream())
                         .toList();
         assertThat(pages).anyMatch(page -> page.records().size() == 1);
         assertThat(pages).allMatch(page -> page.records().size() <= 1);
     }
 
     @Test
-    void whereASourceDiesMidwayAnotherOneIsAsked() {
+    void fetchSwitchesSourceWhenTheFirstCrashes() {
         byte[] large = new byte[400 << 10];
         for (int i = 0; i < 40; i++) {
             for (String node : new String[] {"n1", "n2", "n3"}) {
-                troupe.store(
+                cluster.store(
                         node,
                         KEYS.get(i),
-                        ShardFixture.written(i + 1, new Content("t", large)),
-                        COPIES);
+                        ShardFixture.siblingsWithCounter(i + 1, new Content("t", large)),
+                        REPLICA_COUNT);
             }
         }
-        NodeId[] died = new NodeId[1];
-        troupe.onArrival((to, message) -> {
+        NodeId[] crashedSource = new NodeId[1];
+        cluster.setMessageFilter((to, message) -> {
             if (message instanceof RepairReply.Records page
                     && page.resumeAfter() != null
-                    && died[0] == null) {
-                died[0] = sourceOf(page);
-                troupe.crash(died[0].value());
+                    && crashedSource[0] == null) {
+                crashedSource[0] = sourceOf(page);
+                cluster.crash(crashedSource[0].value());
             }
             return true;
         });
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(60_000);
-        assertThat(died[0]).isNotNull();
-        assertThat(troupe.count(Event.FETCH_TRIED_NEXT)).isPositive();
-        assertThat(troupe.fetchesLeft()).isPositive();
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(60_000);
+        assertThat(crashedSource[0]).isNotNull();
+        assertThat(cluster.count(Event.FETCH_TRIED_NEXT)).isPositive();
+        assertThat(cluster.fetchesLeft()).isPositive();
 
-        troupe.start(died[0].value());
-        troupe.allMayFetch();
-        troupe.pass(60_000);
+        cluster.start(crashedSource[0].value());
+        cluster.allowTransfers();
+        cluster.advanceMillis(60_000);
 
-        assertThat(troupe.fetchesLeft()).isZero();
-        assertThat(troupe.count(Event.KEY_REPAIRED)).isZero();
+        assertThat(cluster.fetchesLeft()).isZero();
+        assertThat(cluster.count(Event.KEY_REPAIRED)).isZero();
     }
 
     @Test
-    void noMoreReplicasAreMadeAtATimeThanIsSaid() {
-        troupe.onArrival((_, message) -> !(message instanceof RepairReply.Records));
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(1_000);
+    void concurrentFetchesAreLimited() {
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairReply.Records));
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(1_000);
 
-        assertThat(troupe.status("n4").running()).hasSize(Transfers.MAX_RUNNING);
-        assertThat(troupe.said("n4", RepairRequest.FetchRecords.class))
-                .hasSize(Transfers.MAX_RUNNING);
+        assertThat(cluster.transferStatus("n4").running())
+                .hasSize(Transfers.MAX_CONCURRENT_FETCHES);
+        assertThat(cluster.sentBy("n4", RepairRequest.FetchRecords.class))
+                .hasSize(Transfers.MAX_CONCURRENT_FETCHES);
     }
 
     @Test
-    void aCancelledChangeIsNoFailureOfTheSource() {
-        troupe.onArrival((_, message) -> !(message instanceof RepairReply.Records));
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(100);
+    void cancelledChangeIsNotCountedAsASourceFailure() {
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairReply.Records));
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(100);
 
-        troupe.cancel();
+        cluster.cancelRingChange();
 
-        assertThat(troupe.said("n4", RepairRequest.FetchRecords.class)).isNotEmpty();
-        assertThat(troupe.count(Event.FETCH_TRIED_NEXT)).isZero();
+        assertThat(cluster.sentBy("n4", RepairRequest.FetchRecords.class)).isNotEmpty();
+        assertThat(cluster.count(Event.FETCH_TRIED_NEXT)).isZero();
     }
 
     @Test
-    void aPageOfRecordsOfAnotherPartitionIsNotTaken() {
-        troupe.onArrival((_, message) -> !(message instanceof RepairReply.Records));
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(100);
-        RepairRequest.FetchRecords asked =
-                troupe.said("n4", RepairRequest.FetchRecords.class).getFirst();
-        Key elsewhere =
+    void pageWithRecordsOfAnotherPartitionIsRejected() {
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairReply.Records));
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(100);
+        RepairRequest.FetchRecords request =
+                cluster.sentBy("n4", RepairRequest.FetchRecords.class).getFirst();
+        Key foreignKey =
                 KEYS.stream()
                         .filter(key ->
-                                !troupe.next().partitioner().of(key).equals(asked.partition()))
+                                !cluster.targetRing()
+                                        .partitioner()
+                                        .of(key)
+                                        .equals(request.partition()))
                         .findFirst()
                         .orElseThrow();
         RepairReply.Records page =
                 new RepairReply.Records(
-                        asked.id(),
-                        asked.epoch(),
+                        request.id(),
+                        request.epoch(),
                         List.of(
-                                new RepairReply.Copy(
-                                        elsewhere,
-                                        new SharedRecord(ShardFixture.written(1), COPIES))),
+                                new RepairReply.RecordCopy(
+                                        foreignKey,
+                                        new ReplicatedRecord(
+                                                ShardFixture.siblingsWithCounter(1),
+                                                REPLICA_COUNT))),
                         null);
-        troupe.onArrival((_, _) -> true);
+        cluster.setMessageFilter((_, _) -> true);
         for (String node : new String[] {"n1", "n2", "n3"}) {
-            troupe.node("n4").peerListener().received(ScriptedCluster.id(node), page);
+            cluster.node("n4").peerListener().onMessage(ScriptedCluster.id(node), page);
         }
-        troupe.pass(30_000);
+        cluster.advanceMillis(30_000);
 
-        assertThat(troupe.count(Event.EXCHANGE_MET_GARBAGE)).isEqualTo(1);
-        assertThat(troupe.holds(ScriptedCluster.id("n4"), elsewhere)).isFalse();
-        assertThat(troupe.fetchesLeft()).isZero();
+        assertThat(cluster.count(Event.REPAIR_REPLY_INVALID)).isEqualTo(1);
+        assertThat(cluster.hasRecord(ScriptedCluster.id("n4"), foreignKey)).isFalse();
+        assertThat(cluster.fetchesLeft()).isZero();
     }
 
     private NodeId sourceOf(PeerReply page) {
         return List.of("n1", "n2", "n3").stream()
-                .filter(node -> troupe.said(node, RepairReply.Records.class).contains(page))
+                .filter(node -> cluster.sentBy(node, RepairReply.Records.class).contains(page))
                 .map(NodeId::new)
                 .findFirst()
                 .orElseThrow();
     }
 
     @Test
-    void aNodeThatStartsAgainWhileItFetchesBeginsAgain() {
-        scatter();
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(20);
-        troupe.crash("n4");
-        troupe.start("n4");
-        assertThat(troupe.status("n4").fetchesLeft()).isPositive();
-        troupe.allMayFetch();
-        troupe.pass(30_000);
+    void fetchStartsOverAfterARestart() {
+        storeEachKeyOnOneNode();
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(20);
+        cluster.crash("n4");
+        cluster.start("n4");
+        assertThat(cluster.transferStatus("n4").fetchesLeft()).isPositive();
+        cluster.allowTransfers();
+        cluster.advanceMillis(30_000);
 
-        assertThat(troupe.fetchesLeft()).isZero();
+        assertThat(cluster.fetchesLeft()).isZero();
         assertNewReplicasHoldAll();
     }
 
     /** It lost its disk after it had said that it was ready, so the change goes on. */
     @Test
-    void aNewReplicaThatLosesItsDiskIsUnsureOfItselfUntilItHasItAllAgain() {
-        scatter();
-        troupe.start("n4");
-        troupe.pass(5_000);
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(30_000);
-        troupe.crash("n4");
-        troupe.wipe("n4");
-        troupe.start("n4");
-        troupe.silence("n4");
-        troupe.pass(5_000);
-        troupe.advance();
-        troupe.pass(5_000);
-        assertThat(troupe.node("n4").isVerified()).isFalse();
+    void newReplicaWipedAfterFetchingIsUnverifiedUntilRepaired() {
+        storeEachKeyOnOneNode();
+        cluster.start("n4");
+        cluster.advanceMillis(5_000);
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(30_000);
+        cluster.crash("n4");
+        cluster.wipe("n4");
+        cluster.start("n4");
+        cluster.isolate("n4");
+        cluster.advanceMillis(5_000);
+        cluster.advanceRingChange();
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.node("n4").isVerified()).isFalse();
 
-        troupe.endSilence("n4");
-        troupe.pass(30_000);
+        cluster.reconnect("n4");
+        cluster.advanceMillis(30_000);
 
-        assertThat(troupe.node("n4").isVerified()).isTrue();
-        troupe.advance();
-        troupe.pass(30_000);
+        assertThat(cluster.node("n4").isVerified()).isTrue();
+        cluster.advanceRingChange();
+        cluster.advanceMillis(30_000);
         for (Key key : KEYS) {
-            if (ScriptedCluster.primaries(troupe.next(), key, COPIES)
+            if (ScriptedCluster.primaries(cluster.targetRing(), key, REPLICA_COUNT)
                     .contains(ScriptedCluster.id("n4"))) {
-                assertThat(troupe.held("n4", key))
+                assertThat(cluster.readLocal("n4", key))
                         .as("%s", key)
                         .isInstanceOf(RecordLookup.Found.class);
             }
@@ -311,51 +330,51 @@ class TransfersTest {
     }
 
     @Test
-    void aNewReplicaThatLosesItsDiskInTimeIsSureOfItselfOnceItHasFetchedAll() {
-        scatter();
-        troupe.start("n4");
-        troupe.join("n4");
-        troupe.allMayFetch();
-        troupe.pass(100);
-        troupe.crash("n4");
-        troupe.wipe("n4");
-        troupe.start("n4");
-        troupe.pass(5_000);
-        assertThat(troupe.node("n4").isVerified()).isFalse();
-        troupe.allMayFetch();
-        troupe.pass(30_000);
+    void newReplicaWipedDuringFetchingIsVerifiedWhenTheFetchCompletes() {
+        storeEachKeyOnOneNode();
+        cluster.start("n4");
+        cluster.join("n4");
+        cluster.allowTransfers();
+        cluster.advanceMillis(100);
+        cluster.crash("n4");
+        cluster.wipe("n4");
+        cluster.start("n4");
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.node("n4").isVerified()).isFalse();
+        cluster.allowTransfers();
+        cluster.advanceMillis(30_000);
 
-        assertThat(troupe.fetchesLeft()).isZero();
-        assertThat(troupe.node("n4").isVerified()).isTrue();
+        assertThat(cluster.fetchesLeft()).isZero();
+        assertThat(cluster.node("n4").isVerified()).isTrue();
         assertNewReplicasHoldAll();
     }
 
     /** n1 has forgotten what it shared with n2 alone; who takes n2's place has it from n2. */
     @Test
-    void whatIsOwedWithANodeThatWentIsOwedWithThoseWhoCameInItsPlace() {
-        troupe.pass(5_000);
-        troupe.crash("n1");
-        troupe.wipe("n1");
-        troupe.silence("n2");
-        troupe.start("n1");
-        troupe.pass(5_000);
-        assertThat(troupe.node("n1").isVerified()).isFalse();
-        troupe.start("n4");
-        troupe.begin(
+    void pendingRepairWithAReplacedNodeMovesToItsReplacement() {
+        cluster.advanceMillis(5_000);
+        cluster.crash("n1");
+        cluster.wipe("n1");
+        cluster.isolate("n2");
+        cluster.start("n1");
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.node("n1").isVerified()).isFalse();
+        cluster.start("n4");
+        cluster.beginRingChange(
                 new RingChange.Replace(
                         ScriptedCluster.id("n2"), Member.of(ScriptedCluster.id("n4")), true));
-        troupe.pass(5_000);
-        assertThat(troupe.node("n1").isVerified()).isFalse();
-        troupe.advance();
-        troupe.silence("n4");
-        troupe.advance();
-        troupe.pass(10_000);
-        assertThat(troupe.node("n1").isVerified()).isFalse();
+        cluster.advanceMillis(5_000);
+        assertThat(cluster.node("n1").isVerified()).isFalse();
+        cluster.advanceRingChange();
+        cluster.isolate("n4");
+        cluster.advanceRingChange();
+        cluster.advanceMillis(10_000);
+        assertThat(cluster.node("n1").isVerified()).isFalse();
 
-        troupe.endSilence("n4");
-        troupe.pass(30_000);
+        cluster.reconnect("n4");
+        cluster.advanceMillis(30_000);
 
-        assertThat(troupe.node("n1").isVerified()).isTrue();
+        assertThat(cluster.node("n1").isVerified()).isTrue();
     }
 
     /**
@@ -364,42 +383,49 @@ class TransfersTest {
      * read of the first must not miss it.
      */
     @Test
-    void aWipedReplicaIsComparedAnewWithThoseWhoCameToHoldMore() {
-        ScriptedCluster four = new ScriptedCluster(4, 64);
+    void wipedReplicaIsComparedWithAllReplicasAgainAfterARingChange() {
+        ScriptedCluster fourNodes = new ScriptedCluster(4, 64);
         RingChange change = new RingChange.Join(Member.of(ScriptedCluster.id("n5")));
-        Ring before = four.membership().ring();
+        Ring before = fourNodes.membership().ring();
         Ring next = change.appliedTo(before);
-        Key key = KEYS.stream().filter(one -> movesBehind(before, next, one)).findFirst().get();
-        NodeId wiped = ScriptedCluster.list(before, key).getFirst();
-        NodeId mover = ScriptedCluster.list(before, key).get(1);
-        four.pass(5_000);
-        four.store(mover.value(), key, ShardFixture.written(1), COPIES);
-        four.crash(wiped.value());
-        four.wipe(wiped.value());
-        four.start(wiped.value());
-        four.onArrival((to, message) -> !to.equals(wiped) || !isOf(mover, four, message));
-        four.pass(30_000);
-        four.start("n5");
-        four.begin(change);
-        four.allMayFetch();
-        four.pass(30_000);
-        four.onArrival((_, _) -> true);
-        four.advance();
-        four.pass(30_000);
+        Key key =
+                KEYS.stream()
+                        .filter(candidate -> demotesSecondReplica(before, next, candidate))
+                        .findFirst()
+                        .get();
+        NodeId wiped = ScriptedCluster.possibleReplicas(before, key).getFirst();
+        NodeId demoted = ScriptedCluster.possibleReplicas(before, key).get(1);
+        fourNodes.advanceMillis(5_000);
+        fourNodes.store(demoted.value(), key, ShardFixture.siblingsWithCounter(1), REPLICA_COUNT);
+        fourNodes.crash(wiped.value());
+        fourNodes.wipe(wiped.value());
+        fourNodes.start(wiped.value());
+        fourNodes.setMessageFilter((to, message) ->
+                !to.equals(wiped) || !isRepairReplyFrom(demoted, fourNodes, message));
+        fourNodes.advanceMillis(30_000);
+        fourNodes.start("n5");
+        fourNodes.beginRingChange(change);
+        fourNodes.allowTransfers();
+        fourNodes.advanceMillis(30_000);
+        fourNodes.setMessageFilter((_, _) -> true);
+        fourNodes.advanceRingChange();
+        fourNodes.advanceMillis(30_000);
 
-        assertThat(four.node(wiped.value()).isVerified()).isTrue();
-        assertThat(four.holds(wiped, key)).isTrue();
+        assertThat(fourNodes.node(wiped.value()).isVerified()).isTrue();
+        assertThat(fourNodes.hasRecord(wiped, key)).isTrue();
     }
 
-    private static boolean isOf(NodeId sender, ScriptedCluster troupe, Message message) {
+    private static boolean isRepairReplyFrom(
+            NodeId sender, ScriptedCluster cluster, Message message) {
         return message instanceof RepairReply reply
-                && troupe.said(sender.value(), RepairReply.class).contains(reply);
+                && cluster.sentBy(sender.value(), RepairReply.class).contains(reply);
     }
 
     /** From the second place to one at which it holds no three copies. */
-    private static boolean movesBehind(Ring before, Ring next, Key key) {
-        List<NodeId> old = ScriptedCluster.list(before, key);
-        List<NodeId> to = ScriptedCluster.list(next, key);
-        return to.indexOf(old.get(1)) >= COPIES && to.indexOf(old.getFirst()) < COPIES;
+    private static boolean demotesSecondReplica(Ring before, Ring next, Key key) {
+        List<NodeId> oldReplicas = ScriptedCluster.possibleReplicas(before, key);
+        List<NodeId> newReplicas = ScriptedCluster.possibleReplicas(next, key);
+        return newReplicas.indexOf(oldReplicas.get(1)) >= REPLICA_COUNT
+                && newReplicas.indexOf(oldReplicas.getFirst()) < REPLICA_COUNT;
     }
 }

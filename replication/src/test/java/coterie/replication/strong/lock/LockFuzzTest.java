@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 class LockFuzzTest {
 
     @Test
-    void aLockIsReadOrRejected() {
-        LockState held = new LockState(300, true, "owner", Duration.ofSeconds(10), 1);
+    void fuzzedLockStateIsDecodedOrRejected() {
+        LockState state = new LockState(300, true, "owner", Duration.ofSeconds(10), 1);
         Fuzz.bytes(
-                _ -> held.encode().bytes(),
+                _ -> state.encode().bytes(),
                 bytes -> LockState.decode(new Content("", bytes)),
                 MalformedException.class);
     }

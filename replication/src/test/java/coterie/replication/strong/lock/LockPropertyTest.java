@@ -14,28 +14,28 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LockPropertyTest {
 
     @Test
-    void noTwoBelieveToHoldTheLockAndTokensOnlyGrow() {
-        int[] taken = {0};
-        int[] tookOver = {0};
+    void lockIsMutuallyExclusiveAndFencingTokensOnlyIncrease() {
+        int[] acquisitions = {0};
+        int[] takeovers = {0};
         Property.forAll(
                 400,
                 Gen.longs(),
                 seed -> {
-                    Contention contention = new Contention(seed, null);
-                    contention.run();
-                    taken[0] += contention.taken();
-                    tookOver[0] += contention.takenOver();
+                    LockContentionSimulation simulation = new LockContentionSimulation(seed, null);
+                    simulation.run();
+                    acquisitions[0] += simulation.acquisitions();
+                    takeovers[0] += simulation.takeovers();
                 });
-        assertThat(taken[0]).isGreaterThan(4_000);
-        assertThat(tookOver[0]).isGreaterThan(1_000);
+        assertThat(acquisitions[0]).isGreaterThan(4_000);
+        assertThat(takeovers[0]).isGreaterThan(1_000);
     }
 
     @ParameterizedTest
     @EnumSource(LockFault.class)
-    void everyMistakeIsFound(LockFault fault) {
+    void everyInjectedFaultIsDetected(LockFault fault) {
         assertThatThrownBy(() ->
                         LongStream.range(0, 5_000)
-                                .forEach(seed -> new Contention(seed, fault).run()))
+                                .forEach(seed -> new LockContentionSimulation(seed, fault).run()))
                 .isInstanceOf(AssertionError.class);
     }
 }

@@ -3,7 +3,7 @@ package coterie.replication.strong.lock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Failure;
-import coterie.replication.strong.lock.LockWorld.Fate;
+import coterie.replication.strong.lock.FakeLockStore.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,37 +19,37 @@ class LocksTest {
 
     private static final LockName NAME = new LockName("backup");
     private static final Duration TTL = Duration.ofSeconds(10);
-    private static final long TIMEOUT = TimeUnit.SECONDS.toNanos(5);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** A request and its answer take this long each. */
-    private static final long DELAY = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long ONE_WAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final Deque<Fate> fates = new ArrayDeque<>();
-    private final LockWorld world =
-            new LockWorld(
+    private final Deque<RequestDelivery> deliveries = new ArrayDeque<>();
+    private final FakeLockStore store =
+            new FakeLockStore(
                     new SplittableRandom(7),
-                    () -> DELAY,
-                    () -> Objects.requireNonNullElse(fates.poll(), Fate.ANSWERED));
-    private final Locks locks = new Locks(world.port(1));
+                    () -> ONE_WAY_DELAY_NANOS,
+                    () -> Objects.requireNonNullElse(deliveries.poll(), RequestDelivery.NORMAL));
+    private final Locks locks = new Locks(store.port(1));
 
-    private List<LockOutcome> ask(LockRequest request) {
+    private List<LockOutcome> submit(LockRequest request) {
         List<LockOutcome> outcomes = new ArrayList<>();
-        locks.request(request, TIMEOUT, () -> true, outcomes::add);
+        locks.request(request, TIMEOUT_NANOS, () -> true, outcomes::add);
         return outcomes;
     }
 
     /** How a request ends that needs no longer than its time-out. */
-    private LockOutcome outcome(LockRequest request) {
-        List<LockOutcome> outcomes = ask(request);
-        for (int turns = 0; outcomes.isEmpty() && turns < 10_000; turns++) {
-            world.time.advance(DELAY);
+    private LockOutcome execute(LockRequest request) {
+        List<LockOutcome> outcomes = submit(request);
+        for (int steps = 0; outcomes.isEmpty() && steps < 10_000; steps++) {
+            store.time.advanceNanos(ONE_WAY_DELAY_NANOS);
         }
         assertThat(outcomes).hasSize(1);
         return outcomes.getFirst();
     }
 
-    private static LockRequest take(String owner, int waitSeconds) {
-        return new LockRequest.Take(NAME, owner, TTL, Duration.ofSeconds(waitSeconds));
+    private static LockRequest acquire(String owner, int waitSeconds) {
+        return new LockRequest.Acquire(NAME, owner, TTL, Duration.ofSeconds(waitSeconds));
     }
 
     private static LockRequest renew(long token) {
@@ -64,172 +64,180 @@ class LocksTest {
         return new LockOutcome.Held(token, TTL);
     }
 
-    private void seconds(double seconds) {
-        world.time.advance((long) (seconds * 1e9));
+    private void advanceSeconds(double seconds) {
+        store.time.advanceNanos((long) (seconds * 1e9));
     }
 
     @Test
     void eachHolderGetsTheNextToken() {
-        assertThat(outcome(take("a", 0))).isEqualTo(held(1));
-        assertThat(outcome(take("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
-        assertThat(outcome(release(1))).isEqualTo(LockOutcome.Released.RELEASED);
-        assertThat(outcome(take("b", 0))).isEqualTo(held(2));
-        assertThat(outcome(new LockRequest.Take(new LockName("other"), "c", TTL, Duration.ZERO)))
+        assertThat(execute(acquire("a", 0))).isEqualTo(held(1));
+        assertThat(execute(acquire("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
+        assertThat(execute(release(1))).isEqualTo(LockOutcome.Released.RELEASED);
+        assertThat(execute(acquire("b", 0))).isEqualTo(held(2));
+        assertThat(execute(new LockRequest.Acquire(new LockName("other"), "c", TTL, Duration.ZERO)))
                 .isEqualTo(held(1));
     }
 
     @Test
-    void whoeverWaitsGetsTheLockSoonAfterItsRelease() {
-        outcome(take("a", 0));
-        List<LockOutcome> waiting = ask(take("b", 9));
-        seconds(5);
-        assertThat(waiting).isEmpty();
-        outcome(release(1));
-        seconds(1.1);
-        assertThat(waiting).containsExactly(held(2));
+    void waiterAcquiresLockSoonAfterItsRelease() {
+        execute(acquire("a", 0));
+        List<LockOutcome> waiterOutcomes = submit(acquire("b", 9));
+        advanceSeconds(5);
+        assertThat(waiterOutcomes).isEmpty();
+        execute(release(1));
+        advanceSeconds(1.1);
+        assertThat(waiterOutcomes).containsExactly(held(2));
     }
 
     @Test
-    void aWaitEndsWithTheOwnerThatIsThereThen() {
-        outcome(take("a", 0));
-        List<LockOutcome> waiting = ask(take("b", 4));
-        seconds(3.9);
-        assertThat(waiting).isEmpty();
-        seconds(.2);
-        assertThat(waiting).containsExactly(new LockOutcome.Locked("a"));
+    void acquireThatTimesOutReturnsTheCurrentOwner() {
+        execute(acquire("a", 0));
+        List<LockOutcome> waiterOutcomes = submit(acquire("b", 4));
+        advanceSeconds(3.9);
+        assertThat(waiterOutcomes).isEmpty();
+        advanceSeconds(.2);
+        assertThat(waiterOutcomes).containsExactly(new LockOutcome.Locked("a"));
     }
 
     @Test
-    void aLockIsTakenOverOnceItWasSeenUnchangedForItsTimeAndThreePerCent() {
-        outcome(take("a", 0));
-        seconds(100);
-        Locks others = new Locks(world.port(1));
-        List<LockOutcome> waiting = new ArrayList<>();
-        others.request(take("b", 50), TIMEOUT, () -> true, waiting::add);
-        seconds(10.3);
-        assertThat(waiting).isEmpty();
-        seconds(.1);
-        assertThat(waiting).containsExactly(held(2));
+    void lockIsTakenOverAfterBeingUnchangedFor103PercentOfItsTtl() {
+        execute(acquire("a", 0));
+        advanceSeconds(100);
+        Locks otherNode = new Locks(store.port(1));
+        List<LockOutcome> waiterOutcomes = new ArrayList<>();
+        otherNode.request(acquire("b", 50), TIMEOUT_NANOS, () -> true, waiterOutcomes::add);
+        advanceSeconds(10.3);
+        assertThat(waiterOutcomes).isEmpty();
+        advanceSeconds(.1);
+        assertThat(waiterOutcomes).containsExactly(held(2));
     }
 
     @Test
-    void aRenewalBeginsTheWatchAnew() {
-        outcome(take("a", 0));
-        List<LockOutcome> waiting = ask(take("b", 50));
-        seconds(9);
-        assertThat(outcome(renew(1))).isEqualTo(held(1));
-        seconds(10.2);
-        assertThat(waiting).isEmpty();
-        seconds(1.3);
-        assertThat(waiting).containsExactly(held(2));
+    void renewalRestartsTheTtlForWaiters() {
+        execute(acquire("a", 0));
+        List<LockOutcome> waiterOutcomes = submit(acquire("b", 50));
+        advanceSeconds(9);
+        assertThat(execute(renew(1))).isEqualTo(held(1));
+        advanceSeconds(10.2);
+        assertThat(waiterOutcomes).isEmpty();
+        advanceSeconds(1.3);
+        assertThat(waiterOutcomes).containsExactly(held(2));
     }
 
     @Test
-    void requestsThatDoNotWaitWatchTogether() {
-        outcome(take("a", 0));
-        assertThat(outcome(take("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
-        seconds(10.2);
-        assertThat(outcome(take("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
-        seconds(.1);
-        assertThat(outcome(take("b", 0))).isEqualTo(held(2));
+    void expiryIsTrackedAcrossRequestsThatDoNotWait() {
+        execute(acquire("a", 0));
+        assertThat(execute(acquire("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
+        advanceSeconds(10.2);
+        assertThat(execute(acquire("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
+        advanceSeconds(.1);
+        assertThat(execute(acquire("b", 0))).isEqualTo(held(2));
     }
 
     @Test
-    void aLockThatHasRunOutIsRenewedWhereNobodyHasTakenIt() {
-        outcome(take("a", 0));
-        seconds(60);
-        assertThat(outcome(renew(1))).isEqualTo(held(1));
-        assertThat(outcome(take("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
+    void expiredLockCanBeRenewedIfNoOtherClientAcquiredIt() {
+        execute(acquire("a", 0));
+        advanceSeconds(60);
+        assertThat(execute(renew(1))).isEqualTo(held(1));
+        assertThat(execute(acquire("b", 0))).isEqualTo(new LockOutcome.Locked("a"));
     }
 
     @Test
     void onlyTheTokenThatHoldsTheLockRenewsAndReleasesIt() {
-        assertThat(outcome(renew(1))).isEqualTo(new LockOutcome.UnknownToken(1, 0));
-        outcome(take("a", 0));
-        outcome(release(1));
-        assertThat(outcome(renew(1))).isEqualTo(LockOutcome.Lost.LOST);
-        assertThat(outcome(release(1))).isEqualTo(LockOutcome.Released.RELEASED);
-        outcome(take("b", 0));
-        assertThat(outcome(renew(1))).isEqualTo(new LockOutcome.Locked("b"));
-        assertThat(outcome(release(1))).isEqualTo(new LockOutcome.Locked("b"));
-        assertThat(outcome(release(3))).isEqualTo(new LockOutcome.UnknownToken(3, 2));
-        assertThat(outcome(renew(2))).isEqualTo(held(2));
-        outcome(release(2));
-        assertThat(outcome(release(1))).isEqualTo(LockOutcome.Lost.LOST);
+        assertThat(execute(renew(1))).isEqualTo(new LockOutcome.UnknownToken(1, 0));
+        execute(acquire("a", 0));
+        execute(release(1));
+        assertThat(execute(renew(1))).isEqualTo(LockOutcome.Lost.LOST);
+        assertThat(execute(release(1))).isEqualTo(LockOutcome.Released.RELEASED);
+        execute(acquire("b", 0));
+        assertThat(execute(renew(1))).isEqualTo(new LockOutcome.Locked("b"));
+        assertThat(execute(release(1))).isEqualTo(new LockOutcome.Locked("b"));
+        assertThat(execute(release(3))).isEqualTo(new LockOutcome.UnknownToken(3, 2));
+        assertThat(execute(renew(2))).isEqualTo(held(2));
+        execute(release(2));
+        assertThat(execute(release(1))).isEqualTo(LockOutcome.Lost.LOST);
     }
 
     @Test
-    void aWriteWhoseAnswerWasLostIsKnownAgain() {
-        fates.addAll(List.of(Fate.ANSWERED, Fate.ANSWER_LOST));
-        assertThat(outcome(take("a", 0))).isEqualTo(held(1));
-        fates.addAll(List.of(Fate.ANSWERED, Fate.ANSWER_LOST));
-        assertThat(outcome(renew(1))).isEqualTo(held(1));
-        fates.addAll(List.of(Fate.ANSWERED, Fate.ANSWER_LOST));
-        assertThat(outcome(release(1))).isEqualTo(LockOutcome.Released.RELEASED);
-        assertThat(world.states).hasSize(3);
+    void requestRecognisesItsOwnWriteAfterALostResponse() {
+        deliveries.addAll(List.of(RequestDelivery.NORMAL, RequestDelivery.RESPONSE_LOST));
+        assertThat(execute(acquire("a", 0))).isEqualTo(held(1));
+        deliveries.addAll(List.of(RequestDelivery.NORMAL, RequestDelivery.RESPONSE_LOST));
+        assertThat(execute(renew(1))).isEqualTo(held(1));
+        deliveries.addAll(List.of(RequestDelivery.NORMAL, RequestDelivery.RESPONSE_LOST));
+        assertThat(execute(release(1))).isEqualTo(LockOutcome.Released.RELEASED);
+        assertThat(store.stateHistory).hasSize(3);
     }
 
     @Test
-    void aWriteThatMayNotHaveHappenedIsTriedAgain() {
-        fates.addAll(List.of(Fate.ANSWERED, Fate.REQUEST_LOST));
-        assertThat(outcome(take("a", 0))).isEqualTo(held(1));
-        assertThat(world.states).hasSize(1);
+    void lostWriteIsRetried() {
+        deliveries.addAll(List.of(RequestDelivery.NORMAL, RequestDelivery.REQUEST_LOST));
+        assertThat(execute(acquire("a", 0))).isEqualTo(held(1));
+        assertThat(store.stateHistory).hasSize(1);
     }
 
     @Test
-    void whereItsOutcomeStaysUnknownTheRequestSaysSo() {
-        fates.add(Fate.ANSWERED);
+    void requestReportsUnknownOutcomeWhenAllRetriesFail() {
+        deliveries.add(RequestDelivery.NORMAL);
         for (int i = 0; i < 99; i++) {
-            fates.add(Fate.REQUEST_LOST);
+            deliveries.add(RequestDelivery.REQUEST_LOST);
         }
-        assertThat(outcome(take("a", 0))).isEqualTo(new LockOutcome.Failed(LockWorld.UNKNOWN));
-        assertThat(world.time.nanos()).isBetween(TIMEOUT / 2, TIMEOUT + 10 * DELAY);
+        assertThat(execute(acquire("a", 0)))
+                .isEqualTo(new LockOutcome.Failed(FakeLockStore.UNKNOWN_OUTCOME_FAILURE));
+        assertThat(store.time.nanos())
+                .isBetween(TIMEOUT_NANOS / 2, TIMEOUT_NANOS + 10 * ONE_WAY_DELAY_NANOS);
     }
 
     @Test
-    void soManyMayWaitAndNoMore() {
-        outcome(take("a", 0));
-        List<LockOutcome> waiting = new ArrayList<>();
+    void waitersBeyondTheLimitAreRejected() {
+        execute(acquire("a", 0));
+        List<LockOutcome> waiterOutcomes = new ArrayList<>();
         for (int i = 0; i < Locks.MAX_WAITING; i++) {
-            locks.request(take("b" + i, 5), TIMEOUT, () -> true, waiting::add);
+            locks.request(acquire("b" + i, 5), TIMEOUT_NANOS, () -> true, waiterOutcomes::add);
         }
-        seconds(.1);
-        assertThat(waiting).isEmpty();
-        assertThat(outcome(take("c", 5)))
+        advanceSeconds(.1);
+        assertThat(waiterOutcomes).isEmpty();
+        assertThat(execute(acquire("c", 5)))
                 .isEqualTo(new LockOutcome.Failed(Failure.Overloaded.OVERLOADED));
-        assertThat(outcome(take("c", 0))).isEqualTo(new LockOutcome.Locked("a"));
-        seconds(5);
-        assertThat(waiting).hasSize(Locks.MAX_WAITING).containsOnly(new LockOutcome.Locked("a"));
-        List<LockOutcome> next = ask(take("c", 5));
-        seconds(1);
+        assertThat(execute(acquire("c", 0))).isEqualTo(new LockOutcome.Locked("a"));
+        advanceSeconds(5);
+        assertThat(waiterOutcomes)
+                .hasSize(Locks.MAX_WAITING)
+                .containsOnly(new LockOutcome.Locked("a"));
+        List<LockOutcome> next = submit(acquire("c", 5));
+        advanceSeconds(1);
         assertThat(next).isEmpty();
     }
 
     @Test
-    void thoseThatWaitAskLessAndLessOftenAndNotAllAtOnce() {
-        outcome(take("a", 0));
-        world.asked.clear();
+    void waitersPollWithBackoffAndJitter() {
+        execute(acquire("a", 0));
+        store.requestTimes.clear();
         for (int i = 0; i < 100; i++) {
-            ask(take("b" + i, 9));
+            submit(acquire("b" + i, 9));
         }
-        seconds(8);
-        List<Long> late =
-                world.asked.stream().filter(at -> at > TimeUnit.SECONDS.toNanos(6)).toList();
-        assertThat(late).hasSizeBetween(150, 500);
-        assertThat(late.stream().distinct().count()).isGreaterThan(late.size() * 9L / 10);
+        advanceSeconds(8);
+        List<Long> lateRequestTimes =
+                store.requestTimes.stream()
+                        .filter(nanos -> nanos > TimeUnit.SECONDS.toNanos(6))
+                        .toList();
+        assertThat(lateRequestTimes).hasSizeBetween(150, 500);
+        assertThat(lateRequestTimes.stream().distinct().count())
+                .isGreaterThan(lateRequestTimes.size() * 9L / 10);
     }
 
     @Test
-    void aWaitForNobodyEndsWithoutTakingTheLock() {
-        outcome(take("a", 0));
-        List<LockOutcome> waiting = new ArrayList<>();
-        boolean[] isWanted = {true};
-        locks.request(take("b", 50), TIMEOUT, () -> isWanted[0], waiting::add);
-        seconds(2);
-        isWanted[0] = false;
-        outcome(release(1));
-        seconds(1.1);
-        assertThat(waiting).containsExactly(LockOutcome.Abandoned.ABANDONED);
-        assertThat(outcome(take("c", 0))).isEqualTo(held(2));
+    void waitIsAbandonedWhenTheClientDisconnects() {
+        execute(acquire("a", 0));
+        List<LockOutcome> waiterOutcomes = new ArrayList<>();
+        boolean[] isClientConnected = {true};
+        locks.request(
+                acquire("b", 50), TIMEOUT_NANOS, () -> isClientConnected[0], waiterOutcomes::add);
+        advanceSeconds(2);
+        isClientConnected[0] = false;
+        execute(release(1));
+        advanceSeconds(1.1);
+        assertThat(waiterOutcomes).containsExactly(LockOutcome.Abandoned.ABANDONED);
+        assertThat(execute(acquire("c", 0))).isEqualTo(held(2));
     }
 }

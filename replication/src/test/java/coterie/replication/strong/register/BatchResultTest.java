@@ -14,99 +14,113 @@ class BatchResultTest {
 
     private static final Ballot BALLOT = new Ballot(1, 1, 1);
     private static final Content CONTENT = new Content("text/plain", new byte[] {1});
-    private static final FencingToken LOW = new FencingToken("lock", 4);
-    private static final FencingToken HIGH = new FencingToken("lock", 5);
-    private static final Version FIRST = new Version(1, 1);
-    private static final Version SECOND = new Version(1, 2);
+    private static final FencingToken LOW_TOKEN = new FencingToken("lock", 4);
+    private static final FencingToken HIGH_TOKEN = new FencingToken("lock", 5);
+    private static final Version FIRST_VERSION = new Version(1, 1);
+    private static final Version SECOND_VERSION = new Version(1, 2);
 
     private RegisterState state = RegisterState.absent(Ballot.NONE);
 
-    private RegisterResult judge(RegisterOperation wish) {
-        BatchResult judged =
+    private RegisterResult apply(RegisterOperation operation) {
+        BatchResult result =
                 BatchResult.of(
-                        List.of(new Proposal(wish, _ -> {})), state, BALLOT, () -> Value.NO_TIME);
-        state = judged.after();
-        return judged.outcomes().getFirst();
+                        List.of(new Proposal(operation, _ -> {})),
+                        state,
+                        BALLOT,
+                        () -> Value.NO_TIME);
+        state = result.newState();
+        return result.outcomes().getFirst();
     }
 
-    private RegisterResult put(Version version, @Nullable FencingToken fence) {
-        return judge(new RegisterOperation.Write(version, Condition.Always.ALWAYS, CONTENT, fence));
-    }
-
-    private RegisterResult delete(Version version, @Nullable FencingToken fence) {
-        return judge(
+    private RegisterResult put(Version version, @Nullable FencingToken fencingToken) {
+        return apply(
                 new RegisterOperation.Write(
-                        version, Condition.Always.ALWAYS, Tombstone.TOMBSTONE, fence));
+                        version, Condition.Always.ALWAYS, CONTENT, fencingToken));
+    }
+
+    private RegisterResult delete(Version version, @Nullable FencingToken fencingToken) {
+        return apply(
+                new RegisterOperation.Write(
+                        version, Condition.Always.ALWAYS, Tombstone.TOMBSTONE, fencingToken));
     }
 
     @Test
-    void whoComesWithALowerTokenIsRejected() {
-        assertThat(put(FIRST, HIGH)).isEqualTo(new RegisterResult.Written(FIRST));
+    void requestWithLowerTokenIsRejected() {
+        assertThat(put(FIRST_VERSION, HIGH_TOKEN))
+                .isEqualTo(new RegisterResult.Written(FIRST_VERSION));
         RegisterState before = state;
 
-        assertThat(put(SECOND, LOW)).isEqualTo(new RegisterResult.Fenced(HIGH));
-        assertThat(delete(SECOND, LOW)).isEqualTo(new RegisterResult.Fenced(HIGH));
-        assertThat(judge(new RegisterOperation.Read(LOW)))
-                .isEqualTo(new RegisterResult.Fenced(HIGH));
+        assertThat(put(SECOND_VERSION, LOW_TOKEN)).isEqualTo(new RegisterResult.Fenced(HIGH_TOKEN));
+        assertThat(delete(SECOND_VERSION, LOW_TOKEN))
+                .isEqualTo(new RegisterResult.Fenced(HIGH_TOKEN));
+        assertThat(apply(new RegisterOperation.Read(LOW_TOKEN)))
+                .isEqualTo(new RegisterResult.Fenced(HIGH_TOKEN));
         assertThat(state).isSameAs(before);
     }
 
     @Test
-    void whoComesWithTheSameTokenOrAHigherOneIsNotRejected() {
-        put(FIRST, LOW);
+    void requestWithEqualOrHigherTokenIsAccepted() {
+        put(FIRST_VERSION, LOW_TOKEN);
 
-        assertThat(put(SECOND, LOW)).isEqualTo(new RegisterResult.Written(SECOND));
-        assertThat(judge(new RegisterOperation.Read(HIGH)))
+        assertThat(put(SECOND_VERSION, LOW_TOKEN))
+                .isEqualTo(new RegisterResult.Written(SECOND_VERSION));
+        assertThat(apply(new RegisterOperation.Read(HIGH_TOKEN)))
                 .isInstanceOf(RegisterResult.Found.class);
-        assertThat(put(new Version(1, 3), LOW)).isEqualTo(new RegisterResult.Fenced(HIGH));
+        assertThat(put(new Version(1, 3), LOW_TOKEN))
+                .isEqualTo(new RegisterResult.Fenced(HIGH_TOKEN));
     }
 
     @Test
-    void whoComesWithoutATokenIsLetThroughAndLeavesTheHighest() {
-        put(FIRST, HIGH);
+    void requestWithoutTokenIsAcceptedAndKeepsTheRecordedToken() {
+        put(FIRST_VERSION, HIGH_TOKEN);
 
-        assertThat(put(SECOND, null)).isEqualTo(new RegisterResult.Written(SECOND));
-        assertThat(judge(new RegisterOperation.Read(null)))
+        assertThat(put(SECOND_VERSION, null)).isEqualTo(new RegisterResult.Written(SECOND_VERSION));
+        assertThat(apply(new RegisterOperation.Read(null)))
                 .isEqualTo(new RegisterResult.Found(state));
-        assertThat(state.fence()).isEqualTo(HIGH);
+        assertThat(state.fencingToken()).isEqualTo(HIGH_TOKEN);
     }
 
     @Test
-    void noOtherLockGuardsTheKey() {
-        put(FIRST, LOW);
+    void tokenOfADifferentLockIsRejected() {
+        put(FIRST_VERSION, LOW_TOKEN);
 
-        assertThat(put(SECOND, new FencingToken("other", 9)))
-                .isEqualTo(new RegisterResult.Fenced(LOW));
-        assertThat(state.fence()).isEqualTo(LOW);
+        assertThat(put(SECOND_VERSION, new FencingToken("other", 9)))
+                .isEqualTo(new RegisterResult.Fenced(LOW_TOKEN));
+        assertThat(state.fencingToken()).isEqualTo(LOW_TOKEN);
     }
 
     @Test
-    void aDeletedKeyRemembersTheToken() {
-        put(FIRST, HIGH);
-        delete(SECOND, null);
+    void deletedKeyKeepsItsToken() {
+        put(FIRST_VERSION, HIGH_TOKEN);
+        delete(SECOND_VERSION, null);
 
-        assertThat(put(new Version(1, 3), LOW)).isEqualTo(new RegisterResult.Fenced(HIGH));
+        assertThat(put(new Version(1, 3), LOW_TOKEN))
+                .isEqualTo(new RegisterResult.Fenced(HIGH_TOKEN));
     }
 
     @Test
-    void aWriteWhoseConditionFailsLeavesItsToken() {
-        put(FIRST, LOW);
+    void writeWithFailedConditionStillRecordsItsToken() {
+        put(FIRST_VERSION, LOW_TOKEN);
 
         assertThat(
-                        judge(
+                        apply(
                                 new RegisterOperation.Write(
-                                        SECOND, Condition.Absent.ABSENT, CONTENT, HIGH)))
-                .isEqualTo(new RegisterResult.ConditionFailed(FIRST));
-        assertThat(state.version()).isEqualTo(FIRST);
-        assertThat(state.fence()).isEqualTo(HIGH);
+                                        SECOND_VERSION,
+                                        Condition.Absent.ABSENT,
+                                        CONTENT,
+                                        HIGH_TOKEN)))
+                .isEqualTo(new RegisterResult.ConditionFailed(FIRST_VERSION));
+        assertThat(state.version()).isEqualTo(FIRST_VERSION);
+        assertThat(state.fencingToken()).isEqualTo(HIGH_TOKEN);
     }
 
     @Test
-    void aWriteThatHasTakenEffectIsNotRejectedAfterwards() {
-        put(FIRST, LOW);
-        judge(new RegisterOperation.Read(HIGH));
+    void retryOfAppliedWriteSucceedsDespiteAHigherToken() {
+        put(FIRST_VERSION, LOW_TOKEN);
+        apply(new RegisterOperation.Read(HIGH_TOKEN));
 
-        assertThat(put(FIRST, LOW)).isEqualTo(new RegisterResult.Written(FIRST));
-        assertThat(state.fence()).isEqualTo(HIGH);
+        assertThat(put(FIRST_VERSION, LOW_TOKEN))
+                .isEqualTo(new RegisterResult.Written(FIRST_VERSION));
+        assertThat(state.fencingToken()).isEqualTo(HIGH_TOKEN);
     }
 }

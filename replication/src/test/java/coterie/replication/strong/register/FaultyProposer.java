@@ -17,43 +17,43 @@ final class FaultyProposer extends Proposer {
 
     /** Few enough that a schedule of some requests has several rounds. */
     @Override
-    int maxInRound() {
+    int maxBatchSize() {
         return 2;
     }
 
     @Override
     boolean isChosen(Ballot latest) {
-        return fault == RegisterFault.FAIL_AT_ONCE
-                || fault == RegisterFault.OWN_ID_UNSETTLED
+        return fault == RegisterFault.CONDITION_FAILS_ON_UNCHOSEN_STATE
+                || fault == RegisterFault.RETRY_SUCCEEDS_BEFORE_CHOSEN
                 || super.isChosen(latest);
     }
 
     @Override
-    boolean mayAnswer(BatchResult judged, List<Proposal> proposals) {
-        if (fault == RegisterFault.FAIL_AFTER_ACCEPT) {
-            return !judged.isChange();
+    boolean canSkipVote(BatchResult result, List<Proposal> proposals) {
+        if (fault == RegisterFault.RETRY_FAILS_WITHOUT_VOTE) {
+            return !result.needsVote();
         }
-        if (fault == RegisterFault.OWN_ID_UNSETTLED) {
-            return !judged.isChange()
-                    && proposals.stream().anyMatch(proposal -> proposal.sentIn() != null);
+        if (fault == RegisterFault.RETRY_SUCCEEDS_BEFORE_CHOSEN) {
+            return !result.needsVote()
+                    && proposals.stream().anyMatch(proposal -> proposal.firstSentBallot() != null);
         }
-        return super.mayAnswer(judged, proposals);
+        return super.canSkipVote(result, proposals);
     }
 
     @Override
-    void continueFrom(RegisterState state) {
-        if (fault == RegisterFault.FAIL_FROM_CACHE) {
-            concludeFrom(state);
+    void applyToCachedState(RegisterState state) {
+        if (fault == RegisterFault.CONDITION_FAILS_ON_CACHED_STATE) {
+            applyToChosenState(state);
         } else {
-            super.continueFrom(state);
+            super.applyToCachedState(state);
         }
     }
 
     /** As on a node, a round in progress begins again, and an idle proposer learns nothing. */
-    void ringChanged() {
-        beginAgain();
+    void onRingChanged() {
+        restartRound();
         if (fault == RegisterFault.SKIP_PHASE_1 && chosen != null) {
-            chosen = new Chosen(port.nextBallot(), chosen.state());
+            chosen = new ChosenState(port.nextBallot(), chosen.state());
         }
     }
 }

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Whether {@link OrderSearch} finds an order that explains the answers of one register. */
+/**
+ * Whether {@link SequentialOrderSearch} finds an order that explains the answers of one register.
+ */
 public final class Linearizability {
 
     /** What a request was shown that was rejected for its token. */
@@ -14,39 +16,43 @@ public final class Linearizability {
     /**
      * One request.
      *
-     * @param write the name of the write, or 0 for a read
+     * @param writeId the name of the write, or 0 for a read
      * @param token of the lock with which it came, or 0
-     * @param ended null where nobody heard of an answer
+     * @param response null where nobody heard of an answer
      */
     public record Request(
-            long write, Wanted wanted, long token, long began, @Nullable Ended ended) {}
+            long writeId,
+            ModelOperation operation,
+            long token,
+            long startTime,
+            @Nullable ObservedResponse response) {}
 
     /** What it asks for. */
-    public sealed interface Wanted {
-        enum Read implements Wanted {
+    public sealed interface ModelOperation {
+        enum Read implements ModelOperation {
             READ
         }
 
-        enum Put implements Wanted {
+        enum Put implements ModelOperation {
             PUT
         }
 
-        enum Delete implements Wanted {
+        enum Delete implements ModelOperation {
             DELETE
         }
 
-        enum PutIfAbsent implements Wanted {
+        enum PutIfAbsent implements ModelOperation {
             PUT_IF_ABSENT
         }
 
-        record PutIfUnchanged(long since) implements Wanted {}
+        record PutIfUnchanged(long expectedWriteId) implements ModelOperation {}
 
         /**
          * Nothing but to record a token. A request with one does so some time before it takes
          * effect, and maybe where it never does; of all with the same token the first is enough.
          */
-        enum Touch implements Wanted {
-            TOUCH
+        enum RecordToken implements ModelOperation {
+            RECORD_TOKEN
         }
     }
 
@@ -54,98 +60,109 @@ public final class Linearizability {
      * How it ended.
      *
      * @param succeeded whether a write took effect
-     * @param shown the write whose value a read or a rejection showed, 0 for none, or {@link
-     *     #FENCED}
+     * @param observedWriteId the write whose value a read or a rejection showed, 0 for none, or
+     *     {@link #FENCED}
      */
-    public record Ended(long at, boolean succeeded, long shown) {}
+    public record ObservedResponse(long endTime, boolean succeeded, long observedWriteId) {}
 
-    private record Holding(long value, long token) {}
+    private record ModelState(long value, long token) {}
 
     private Linearizability() {}
 
-    public static boolean holds(List<Request> history) {
-        Set<Long> seen = new HashSet<>();
-        long fenced = Long.MAX_VALUE;
-        for (Request one : history) {
-            Ended ended = one.ended();
-            seen.add(ended == null ? 0 : ended.shown());
-            fenced = isFenced(one) ? Math.min(fenced, one.token()) : fenced;
-            if (one.wanted() instanceof Wanted.PutIfUnchanged(long since)) {
-                seen.add(since);
+    public static boolean isLinearizable(List<Request> history) {
+        Set<Long> observedWriteIds = new HashSet<>();
+        long lowestFencedToken = Long.MAX_VALUE;
+        for (Request request : history) {
+            ObservedResponse response = request.response();
+            observedWriteIds.add(response == null ? 0 : response.observedWriteId());
+            lowestFencedToken =
+                    isFenced(request)
+                            ? Math.min(lowestFencedToken, request.token())
+                            : lowestFencedToken;
+            if (request.operation()
+                    instanceof ModelOperation.PutIfUnchanged(long expectedWriteId)) {
+                observedWriteIds.add(expectedWriteId);
             }
         }
-        long minFenced = fenced;
-        List<OrderSearch.Step<Holding>> steps =
+        long tokenThreshold = lowestFencedToken;
+        List<SequentialOrderSearch.Step<ModelState>> steps =
                 history.stream()
-                        .filter(one ->
-                                one.wanted() instanceof Wanted.Touch
-                                        ? one.token() > minFenced
-                                        : mayMatter(one, seen))
+                        .filter(request ->
+                                request.operation() instanceof ModelOperation.RecordToken
+                                        ? request.token() > tokenThreshold
+                                        : isRelevant(request, observedWriteIds))
                         .map(Linearizability::step)
                         .toList();
-        return OrderSearch.finds(steps, new Holding(0, 0));
+        return SequentialOrderSearch.hasValidOrder(steps, new ModelState(0, 0));
     }
 
     private static boolean isFenced(Request request) {
-        Ended ended = request.ended();
-        return ended != null && ended.shown() == FENCED;
+        ObservedResponse response = request.response();
+        return response != null && response.observedWriteId() == FENCED;
     }
 
     /**
      * Whether it may explain an answer. A value that nobody saw, by a write of which nobody knows
      * how it ended, makes possible nothing that is not so without it.
      */
-    private static boolean mayMatter(Request request, Set<Long> seen) {
-        return request.ended() != null
-                || request.wanted() instanceof Wanted.Delete
-                || (request.write() != 0 && seen.contains(request.write()));
+    private static boolean isRelevant(Request request, Set<Long> observedWriteIds) {
+        return request.response() != null
+                || request.operation() instanceof ModelOperation.Delete
+                || (request.writeId() != 0 && observedWriteIds.contains(request.writeId()));
     }
 
-    private static OrderSearch.Step<Holding> step(Request request) {
-        Ended ended = request.ended();
+    private static SequentialOrderSearch.Step<ModelState> step(Request request) {
+        ObservedResponse response = request.response();
         // Deletes of unknown outcome with one token are alike.
-        boolean hasLikes = ended == null && request.wanted() instanceof Wanted.Delete;
-        return new OrderSearch.Step<>(
-                request.began(),
-                ended == null ? OrderSearch.NEVER : ended.at(),
+        boolean isInterchangeable =
+                response == null && request.operation() instanceof ModelOperation.Delete;
+        return new SequentialOrderSearch.Step<>(
+                request.startTime(),
+                response == null ? SequentialOrderSearch.NEVER : response.endTime(),
                 before -> effect(request, before),
-                hasLikes ? request.token() : null);
+                isInterchangeable ? request.token() : null);
     }
 
-    private static @Nullable Holding effect(Request request, Holding before) {
-        boolean isLower = request.token() != 0 && request.token() < before.token();
-        long after = isLower ? before.value() : after(request, before.value());
-        return after >= 0 && isLower == isFenced(request)
-                ? new Holding(after, Math.max(before.token(), request.token()))
+    private static @Nullable ModelState effect(Request request, ModelState before) {
+        boolean hasStaleToken = request.token() != 0 && request.token() < before.token();
+        long newValue = hasStaleToken ? before.value() : valueAfter(request, before.value());
+        return newValue >= 0 && hasStaleToken == isFenced(request)
+                ? new ModelState(newValue, Math.max(before.token(), request.token()))
                 : null;
     }
 
     /**
      * The write whose value stands afterwards, 0 for none, or -1 where the answer is impossible.
      */
-    private static long after(Request request, long value) {
-        boolean holds =
-                switch (request.wanted()) {
-                    case Wanted.Read _ -> false;
-                    case Wanted.Put _, Wanted.Delete _, Wanted.Touch _ -> true;
-                    case Wanted.PutIfAbsent _ -> value == 0;
-                    case Wanted.PutIfUnchanged(long since) -> value != 0 && value == since;
+    private static long valueAfter(Request request, long value) {
+        boolean isConditionMet =
+                switch (request.operation()) {
+                    case ModelOperation.Read _ -> false;
+                    case ModelOperation.Put _,
+                            ModelOperation.Delete _,
+                            ModelOperation.RecordToken _ ->
+                            true;
+                    case ModelOperation.PutIfAbsent _ -> value == 0;
+                    case ModelOperation.PutIfUnchanged(long expectedWriteId) ->
+                            value != 0 && value == expectedWriteId;
                 };
-        Ended ended = request.ended();
-        boolean succeeds = ended == null || ended.succeeded();
+        ObservedResponse response = request.response();
+        boolean succeeds = response == null || response.succeeded();
         if (succeeds) {
             long written =
-                    switch (request.wanted()) {
-                        case Wanted.Delete _ -> 0;
-                        case Wanted.Touch _ -> value;
-                        case Wanted.Read _,
-                                Wanted.Put _,
-                                Wanted.PutIfAbsent _,
-                                Wanted.PutIfUnchanged _ ->
-                                request.write();
+                    switch (request.operation()) {
+                        case ModelOperation.Delete _ -> 0;
+                        case ModelOperation.RecordToken _ -> value;
+                        case ModelOperation.Read _,
+                                ModelOperation.Put _,
+                                ModelOperation.PutIfAbsent _,
+                                ModelOperation.PutIfUnchanged _ ->
+                                request.writeId();
                     };
-            return holds ? written : -1;
+            return isConditionMet ? written : -1;
         }
-        return !holds && ended != null && ended.shown() == value ? value : -1;
+        return !isConditionMet && response != null && response.observedWriteId() == value
+                ? value
+                : -1;
     }
 }

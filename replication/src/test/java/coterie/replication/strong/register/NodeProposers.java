@@ -16,32 +16,32 @@ final class NodeProposers {
     private final RegisterCluster cluster;
     private final RegisterNode node;
     private final Map<String, FaultyProposer> proposers = new TreeMap<>();
-    private final List<QuorumRead> readings = new ArrayList<>();
+    private final List<QuorumRead> pendingReads = new ArrayList<>();
     private final Map<String, Integer> attempts = new HashMap<>();
-    private final long life;
-    private long rounds;
+    private final long runNumber;
+    private long roundCounter;
 
     /**
-     * @param life the number of the node's start
-     * @param rounds that it has used for other keys
+     * @param runNumber the number of the node's start
+     * @param roundCounter that it has used for other keys
      */
-    NodeProposers(RegisterCluster cluster, RegisterNode node, long life, long rounds) {
+    NodeProposers(RegisterCluster cluster, RegisterNode node, long runNumber, long roundCounter) {
         this.cluster = cluster;
         this.node = node;
-        this.life = life;
-        this.rounds = rounds;
+        this.runNumber = runNumber;
+        this.roundCounter = roundCounter;
     }
 
-    long life() {
-        return life;
+    long runNumber() {
+        return runNumber;
     }
 
-    long rounds() {
-        return rounds;
+    long roundCounter() {
+        return roundCounter;
     }
 
-    private boolean has(RegisterFault fault) {
-        return cluster.has(fault);
+    private boolean hasFault(RegisterFault fault) {
+        return cluster.hasFault(fault);
     }
 
     private FaultyProposer proposer(String key) {
@@ -62,42 +62,46 @@ final class NodeProposers {
         }
 
         @Override
-        public AcceptorSet electorate() {
-            return cluster.electorate(node.epoch);
+        public AcceptorSet acceptors() {
+            return cluster.acceptors(node.epoch);
         }
 
         @Override
         public Ballot nextBallot() {
-            rounds += cluster.jumps[node.number];
-            long unique = has(RegisterFault.REUSE_BALLOT) ? 1 : life;
-            return new Ballot(node.epoch, rounds, node.number * 1_000L + unique);
+            roundCounter += cluster.roundIncrements[node.index];
+            long runId = hasFault(RegisterFault.REUSE_BALLOT) ? 1 : runNumber;
+            return new Ballot(node.epoch, roundCounter, node.index * 1_000L + runId);
         }
 
         @Override
-        public void ask(AcceptorRequest request) {
-            AcceptorRequest said = request;
+        public void broadcast(AcceptorRequest request) {
+            AcceptorRequest sentRequest = request;
             if (request instanceof AcceptorRequest.Accept accept) {
-                said = Forgetful.accept(accept, cluster.fault);
+                sentRequest = FaultyStates.alterAccept(accept, cluster.fault);
             }
             for (int member : cluster.members(node.epoch)) {
-                cluster.send(node.number, member, node.epoch, key, said, null);
+                cluster.send(node.index, member, node.epoch, key, sentRequest, null);
             }
         }
 
         @Override
-        public void look(Proposal proposal) {
+        public void tryQuorumRead(Proposal proposal) {
             read(key, proposal);
         }
     }
 
     void submit(String key, Proposal proposal) {
-        Proposer.Chosen cached = has(RegisterFault.READ_CACHE) ? proposer(key).chosen : null;
-        if (cached != null && proposal.wish().equals(new RegisterOperation.Read(null))) {
-            proposal.answer(new RegisterResult.Found(cached.state()));
-        } else if (proposal.wish() instanceof RegisterOperation.Read) {
-            boolean joins = has(RegisterFault.READ_JOINS) && !readings.isEmpty();
-            if (joins && readings.getLast() instanceof Joined joined && joined.key.equals(key)) {
-                joined.more.add(proposal);
+        Proposer.ChosenState cached =
+                hasFault(RegisterFault.READ_FROM_CACHE) ? proposer(key).chosen : null;
+        if (cached != null && proposal.operation().equals(new RegisterOperation.Read(null))) {
+            proposal.complete(new RegisterResult.Found(cached.state()));
+        } else if (proposal.operation() instanceof RegisterOperation.Read) {
+            boolean sharesRead =
+                    hasFault(RegisterFault.READ_SHARES_EARLIER_REPLIES) && !pendingReads.isEmpty();
+            if (sharesRead
+                    && pendingReads.getLast() instanceof SharedRead sharedRead
+                    && sharedRead.key.equals(key)) {
+                sharedRead.lateProposals.add(proposal);
             } else {
                 read(key, proposal);
             }
@@ -107,108 +111,114 @@ final class NodeProposers {
     }
 
     private void read(String key, Proposal proposal) {
-        QuorumRead reading = new Joined(key, cluster.electorate(node.epoch), proposal);
-        readings.add(reading);
+        QuorumRead read = new SharedRead(key, cluster.acceptors(node.epoch), proposal);
+        pendingReads.add(read);
         for (int member : cluster.members(node.epoch)) {
-            cluster.send(node.number, member, node.epoch, key, AcceptorRequest.Read.READ, reading);
+            cluster.send(node.index, member, node.epoch, key, AcceptorRequest.Read.READ, read);
         }
     }
 
     /** One that others may join, where that mistake is built in. */
-    private final class Joined extends QuorumRead {
+    private final class SharedRead extends QuorumRead {
         private final String key;
-        private final List<Proposal> more = new ArrayList<>();
-        private final Map<NodeId, AcceptorReply.Known> heard = new TreeMap<>();
+        private final List<Proposal> lateProposals = new ArrayList<>();
+        private final Map<NodeId, AcceptorReply.CurrentState> replies = new TreeMap<>();
 
-        Joined(String key, AcceptorSet electorate, Proposal proposal) {
-            super(electorate, proposal, () -> Value.NO_TIME);
+        SharedRead(String key, AcceptorSet acceptors, Proposal proposal) {
+            super(acceptors, proposal, () -> Value.NO_TIME);
             this.key = key;
         }
 
-        void answered(int from, AcceptorReply.Known known) {
-            heard.put(RegisterNode.NAMES.get(from), known);
-            if (has(RegisterFault.READ_HIGHEST)) {
-                answerHighest();
+        void handleReply(int from, AcceptorReply.CurrentState stateReply) {
+            replies.put(RegisterNode.NODE_IDS.get(from), stateReply);
+            if (hasFault(RegisterFault.READ_TRUSTS_HIGHEST_BALLOT)) {
+                completeWithHighestBallot();
                 return;
             }
-            switch (answered(RegisterNode.NAMES.get(from), known)) {
-                case OPEN -> {}
-                case ANSWERED -> {
-                    readings.remove(this);
-                    more.forEach(one -> one.answer(new RegisterResult.Found(known.state())));
+            switch (onReply(RegisterNode.NODE_IDS.get(from), stateReply)) {
+                case PENDING -> {}
+                case COMPLETED -> {
+                    pendingReads.remove(this);
+                    lateProposals.forEach(lateProposal ->
+                            lateProposal.complete(new RegisterResult.Found(stateReply.state())));
                 }
-                case UNSETTLED -> settle();
+                case NEEDS_ROUND -> fallBackToRound();
             }
         }
 
         @Override
-        boolean mayAnswer(BatchResult judged) {
-            boolean isRead = proposal().wish() instanceof RegisterOperation.Read;
-            return (isRead && has(RegisterFault.READ_NO_RECORD)) || super.mayAnswer(judged);
+        boolean canSkipVote(BatchResult result) {
+            boolean isRead = proposal().operation() instanceof RegisterOperation.Read;
+            return (isRead && hasFault(RegisterFault.READ_DOES_NOT_RECORD_TOKEN))
+                    || super.canSkipVote(result);
         }
 
-        private void answerHighest() {
-            if (cluster.electorate(node.epoch).isQuorum(heard::containsKey)) {
-                readings.remove(this);
+        private void completeWithHighestBallot() {
+            if (cluster.acceptors(node.epoch).isQuorum(replies::containsKey)) {
+                pendingReads.remove(this);
                 RegisterState highest =
-                        heard.values().stream()
-                                .max((one, other) -> one.ballot().compareTo(other.ballot()))
+                        replies.values().stream()
+                                .max((first, second) -> first.ballot().compareTo(second.ballot()))
                                 .orElseThrow()
                                 .state();
-                proposal().answer(new RegisterResult.Found(highest));
+                proposal().complete(new RegisterResult.Found(highest));
             }
         }
 
-        void settle() {
-            readings.remove(this);
-            proposer(key).settle(proposal());
-            more.forEach(proposer(key)::settle);
+        void fallBackToRound() {
+            pendingReads.remove(this);
+            proposer(key).proposeWithFreshState(proposal());
+            lateProposals.forEach(proposer(key)::proposeWithFreshState);
         }
     }
 
     /** The reading that waits longest has waited long enough. */
-    boolean settleOldest() {
-        if (!node.isUp || readings.isEmpty() || !(readings.getFirst() instanceof Joined oldest)) {
+    boolean timeOutOldestRead() {
+        if (!node.isUp
+                || pendingReads.isEmpty()
+                || !(pendingReads.getFirst() instanceof SharedRead oldest)) {
             return false;
         }
-        oldest.settle();
+        oldest.fallBackToRound();
         return true;
     }
 
-    boolean timeOut(String key) {
+    boolean timeOutRound(String key) {
         FaultyProposer proposer = proposers.get(key);
         if (!node.isUp || proposer == null || !proposer.isBusy()) {
             return false;
         }
-        if (attempts.merge(key, 1, Integer::sum) % RegisterCluster.ATTEMPTS == 0) {
-            proposer.giveUp();
+        if (attempts.merge(key, 1, Integer::sum) % RegisterCluster.MAX_ATTEMPTS == 0) {
+            proposer.abandonRound();
         } else {
-            proposer.beginAgain();
+            proposer.restartRound();
         }
         return true;
     }
 
     /** Takes what a replica says to a request of this node's. */
-    void take(Letter letter, AcceptorRequest request, AcceptorReply answer) {
-        if (answer instanceof AcceptorReply.Refused(Ballot promised)) {
-            rounds = Math.max(rounds, promised.round());
-        } else if (letter.asker() instanceof Joined reading) {
-            if (readings.contains(reading) && answer instanceof AcceptorReply.Known known) {
-                reading.answered(letter.from(), known);
+    void dispatchReply(SimulatedMessage message, AcceptorRequest request, AcceptorReply reply) {
+        if (reply instanceof AcceptorReply.Refused(Ballot promised)) {
+            roundCounter = Math.max(roundCounter, promised.round());
+        } else if (message.attachment() instanceof SharedRead read) {
+            if (pendingReads.contains(read)
+                    && reply instanceof AcceptorReply.CurrentState stateReply) {
+                read.handleReply(message.from(), stateReply);
             }
-        } else if (proposers.containsKey(letter.key())) {
-            proposer(letter.key()).answered(RegisterNode.NAMES.get(letter.from()), request, answer);
+        } else if (proposers.containsKey(message.key())) {
+            proposer(message.key())
+                    .onReply(RegisterNode.NODE_IDS.get(message.from()), request, reply);
         }
     }
 
-    void ringChanged() {
-        List<QuorumRead> waiting = List.copyOf(readings);
+    void onRingChanged() {
+        List<QuorumRead> waiting = List.copyOf(pendingReads);
         for (FaultyProposer proposer : proposers.values()) {
-            proposer.ringChanged();
+            proposer.onRingChanged();
         }
-        for (QuorumRead reading : waiting) {
-            if (reading instanceof Joined joined) {
-                joined.settle();
+        for (QuorumRead read : waiting) {
+            if (read instanceof SharedRead sharedRead) {
+                sharedRead.fallBackToRound();
             }
         }
     }

@@ -15,10 +15,11 @@ class ProposerTest {
     private static final NodeId REPLICA = new NodeId("n1");
     private static final Content CONTENT = new Content("text/plain", new byte[] {1});
 
-    private final List<Proposal> looking = new ArrayList<>();
-    private final List<AcceptorRequest> asked = new ArrayList<>();
+    private final List<Proposal> quorumReads = new ArrayList<>();
+    private final List<AcceptorRequest> sentRequests = new ArrayList<>();
     private final Proposer proposer = new Proposer(new Port());
-    private final PartitionState partition = PartitionState.initial(1, PartitionState.Part.MEMBER);
+    private final PartitionState partition =
+            PartitionState.initial(1, PartitionState.ReplicaRole.CURRENT);
     private Acceptor replica = new Acceptor(partition, null, true);
 
     private final class Port implements Proposer.Port {
@@ -30,7 +31,7 @@ class ProposerTest {
         }
 
         @Override
-        public AcceptorSet electorate() {
+        public AcceptorSet acceptors() {
             return new AcceptorSet(List.of(List.of(REPLICA)));
         }
 
@@ -40,22 +41,22 @@ class ProposerTest {
         }
 
         @Override
-        public void ask(AcceptorRequest request) {
-            asked.add(request);
+        public void broadcast(AcceptorRequest request) {
+            sentRequests.add(request);
         }
 
         @Override
-        public void look(Proposal proposal) {
-            looking.add(proposal);
+        public void tryQuorumRead(Proposal proposal) {
+            quorumReads.add(proposal);
         }
     }
 
-    private void answerAll() {
-        while (!asked.isEmpty()) {
-            AcceptorRequest request = asked.removeFirst();
-            AcceptorReply answer = replica.answer(request);
+    private void replyToAll() {
+        while (!sentRequests.isEmpty()) {
+            AcceptorRequest request = sentRequests.removeFirst();
+            AcceptorReply reply = replica.handle(request);
             replica = new Acceptor(replica.partition(), replica.register(), true);
-            proposer.answered(REPLICA, request, answer);
+            proposer.onReply(REPLICA, request, reply);
         }
     }
 
@@ -66,17 +67,17 @@ class ProposerTest {
     }
 
     @Test
-    void whatWasGivenUpBeforeAnyVoteNeverTakesEffect() {
+    void proposalWithdrawnBeforeAnyVoteNeverTakesEffect() {
         List<RegisterResult> first = new ArrayList<>();
         proposer.propose(write(1, Condition.Always.ALWAYS, first));
-        answerAll();
+        replyToAll();
         assertThat(first).containsExactly(new RegisterResult.Written(new Version(1, 1)));
 
         List<RegisterResult> second = new ArrayList<>();
-        Proposal late = write(2, Condition.Absent.ABSENT, second);
-        proposer.propose(late);
-        assertThat(looking).containsExactly(late);
-        proposer.withdraw(late);
+        Proposal withdrawn = write(2, Condition.Absent.ABSENT, second);
+        proposer.propose(withdrawn);
+        assertThat(quorumReads).containsExactly(withdrawn);
+        proposer.withdraw(withdrawn);
         assertThat(second).containsExactly(RegisterResult.NotDone.NOT_DONE);
 
         proposer.propose(
@@ -87,65 +88,67 @@ class ProposerTest {
                                 Tombstone.TOMBSTONE,
                                 null),
                         _ -> {}));
-        proposer.settle(late);
-        answerAll();
+        proposer.proposeWithFreshState(withdrawn);
+        replyToAll();
 
-        AcceptorReply.Known known = (AcceptorReply.Known) replica.answer(AcceptorRequest.Read.READ);
-        assertThat(known.state().version()).isEqualTo(new Version(1, 3));
+        AcceptorReply.CurrentState reply =
+                (AcceptorReply.CurrentState) replica.handle(AcceptorRequest.Read.READ);
+        assertThat(reply.state().version()).isEqualTo(new Version(1, 3));
         assertThat(proposer.isBusy()).isFalse();
     }
 
-    private RegisterState held() {
-        return ((AcceptorReply.Known) replica.answer(AcceptorRequest.Read.READ)).state();
+    private RegisterState storedState() {
+        return ((AcceptorReply.CurrentState) replica.handle(AcceptorRequest.Read.READ)).state();
     }
 
-    private void read(FencingToken fence, List<RegisterResult> outcomes) {
-        proposer.propose(new Proposal(new RegisterOperation.Read(fence), outcomes::add));
-        answerAll();
+    private void read(FencingToken fencingToken, List<RegisterResult> outcomes) {
+        proposer.propose(new Proposal(new RegisterOperation.Read(fencingToken), outcomes::add));
+        replyToAll();
     }
 
     @Test
-    void aReadIsAnsweredOnceItsTokenIsRecorded() {
+    void readCompletesOnlyAfterItsFencingTokenIsRecorded() {
         List<RegisterResult> outcomes = new ArrayList<>();
         proposer.propose(write(1, Condition.Always.ALWAYS, outcomes));
-        answerAll();
-        FencingToken fence = new FencingToken("lock", 5);
+        replyToAll();
+        FencingToken fencingToken = new FencingToken("lock", 5);
 
-        proposer.propose(new Proposal(new RegisterOperation.Read(fence), outcomes::add));
+        proposer.propose(new Proposal(new RegisterOperation.Read(fencingToken), outcomes::add));
         assertThat(outcomes).hasSize(1);
-        answerAll();
+        replyToAll();
 
-        assertThat(held().fence()).isEqualTo(fence);
-        assertThat(held().version()).isEqualTo(new Version(1, 1));
-        assertThat(outcomes).hasSize(2).last().isEqualTo(new RegisterResult.Found(held()));
+        assertThat(storedState().fencingToken()).isEqualTo(fencingToken);
+        assertThat(storedState().version()).isEqualTo(new Version(1, 1));
+        assertThat(outcomes).hasSize(2).last().isEqualTo(new RegisterResult.Found(storedState()));
     }
 
     @Test
-    void aReadWhoseTokenIsRecordedChangesNothing() {
-        FencingToken fence = new FencingToken("lock", 5);
-        read(fence, new ArrayList<>());
+    void readWithAlreadyRecordedTokenNeedsNoRound() {
+        FencingToken fencingToken = new FencingToken("lock", 5);
+        read(fencingToken, new ArrayList<>());
 
-        Proposal again = new Proposal(new RegisterOperation.Read(fence), _ -> {});
-        proposer.propose(again);
+        Proposal secondRead = new Proposal(new RegisterOperation.Read(fencingToken), _ -> {});
+        proposer.propose(secondRead);
 
-        assertThat(asked).isEmpty();
-        assertThat(looking).containsExactly(again);
+        assertThat(sentRequests).isEmpty();
+        assertThat(quorumReads).containsExactly(secondRead);
     }
 
     @Test
-    void aGuardedTombstoneIsNotForgotten() {
+    void tombstoneWithFencingTokenIsNotPurged() {
         read(new FencingToken("lock", 5), new ArrayList<>());
         RegisterOperation delete =
                 new RegisterOperation.Write(
                         new Version(1, 1), Condition.Always.ALWAYS, Tombstone.TOMBSTONE, null);
         proposer.propose(new Proposal(delete, _ -> {}));
-        answerAll();
-        Ballot ballot = ((AcceptorReply.Known) replica.answer(AcceptorRequest.Read.READ)).ballot();
+        replyToAll();
+        Ballot ballot =
+                ((AcceptorReply.CurrentState) replica.handle(AcceptorRequest.Read.READ)).ballot();
 
-        assertThat(replica.answer(new AcceptorRequest.Hold(ballot)))
-                .isEqualTo(new AcceptorReply.Holds(false));
-        assertThat(replica.answer(new AcceptorRequest.Drop(ballot)))
-                .isEqualTo(new AcceptorReply.Holds(false));
-        assertThat(held().fence()).isEqualTo(new FencingToken("lock", 5));
+        assertThat(replica.handle(new AcceptorRequest.CheckTombstone(ballot)))
+                .isEqualTo(new AcceptorReply.Confirmation(false));
+        assertThat(replica.handle(new AcceptorRequest.PurgeTombstone(ballot)))
+                .isEqualTo(new AcceptorReply.Confirmation(false));
+        assertThat(storedState().fencingToken()).isEqualTo(new FencingToken("lock", 5));
     }
 }

@@ -1,8 +1,8 @@
 package coterie.replication.strong.register;
 
-import coterie.replication.strong.register.Linearizability.Ended;
+import coterie.replication.strong.register.Linearizability.ModelOperation;
+import coterie.replication.strong.register.Linearizability.ObservedResponse;
 import coterie.replication.strong.register.Linearizability.Request;
-import coterie.replication.strong.register.Linearizability.Wanted;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
@@ -15,178 +15,204 @@ import org.jspecify.annotations.Nullable;
 final class RegisterClients {
 
     private final RegisterCluster cluster;
-    private final TreeMap<Long, Asked> asked = new TreeMap<>();
+    private final TreeMap<Long, TrackedRequest> requests = new TreeMap<>();
     private final TreeMap<Long, Version> versions = new TreeMap<>();
-    private @Nullable SplittableRandom tokens;
+    private @Nullable SplittableRandom tokenRandom;
 
     RegisterClients(RegisterCluster cluster) {
         this.cluster = cluster;
     }
 
     /** A request of a client, and how it ended. */
-    private static final class Asked {
+    private static final class TrackedRequest {
         private final String key;
-        private final Wanted wanted;
-        private final long name;
+        private final ModelOperation operation;
+        private final long writeId;
         private final long token;
-        private final long began;
-        private @Nullable Ended ended;
-        private boolean isNothingDone;
+        private final long startTime;
+        private @Nullable ObservedResponse response;
+        private boolean hadNoEffect;
 
-        Asked(String key, Wanted wanted, long name, long token, long began) {
+        TrackedRequest(
+                String key, ModelOperation operation, long writeId, long token, long startTime) {
             this.key = key;
-            this.wanted = wanted;
-            this.name = name;
+            this.operation = operation;
+            this.writeId = writeId;
             this.token = token;
-            this.began = began;
+            this.startTime = startTime;
         }
     }
 
     /** In every fifth seed most requests come with a lock's token, and some with an old one. */
-    void drawTokens(long seed) {
-        tokens = seed % 5 == 4 ? new SplittableRandom(seed) : null;
+    void configureFencingTokens(long seed) {
+        tokenRandom = seed % 5 == 4 ? new SplittableRandom(seed) : null;
     }
 
-    private long newToken(long name) {
-        SplittableRandom random = tokens;
-        return random == null || random.nextInt(3) == 0 ? 0 : 1 + name / 4 + random.nextInt(2);
+    private long newToken(long id) {
+        SplittableRandom random = tokenRandom;
+        return random == null || random.nextInt(3) == 0 ? 0 : 1 + id / 4 + random.nextInt(2);
     }
 
-    boolean hasAsked(long name) {
-        return asked.containsKey(name);
+    boolean hasStarted(long id) {
+        return requests.containsKey(id);
     }
 
     /** Begins a request. */
-    Proposal ask(long name, String key, Wanted wanted) {
-        boolean isRead = wanted instanceof Wanted.Read;
-        Asked request = new Asked(key, wanted, isRead ? 0 : name, newToken(name), cluster.time());
-        asked.put(name, request);
-        return proposal(name, request);
+    Proposal start(long id, String key, ModelOperation operation) {
+        boolean isRead = operation instanceof ModelOperation.Read;
+        TrackedRequest request =
+                new TrackedRequest(key, operation, isRead ? 0 : id, newToken(id), cluster.time());
+        requests.put(id, request);
+        return proposal(id, request);
     }
 
-    private Proposal proposal(long name, Asked request) {
-        return new Proposal(wish(name, request), outcome -> heard(request, outcome));
+    private Proposal proposal(long id, TrackedRequest request) {
+        return new Proposal(toOperation(id, request), outcome -> recordResult(request, outcome));
     }
 
     /** The same write for another proposer. */
-    record Again(String key, Proposal proposal) {}
+    record DuplicateWrite(String key, Proposal proposal) {}
 
     /** The write once more, or null where it is answered. */
-    @Nullable Again again(long name) {
-        Asked request = asked.get(name);
-        return request == null || request.ended != null || request.name == 0
+    @Nullable DuplicateWrite duplicate(long id) {
+        TrackedRequest request = requests.get(id);
+        return request == null || request.response != null || request.writeId == 0
                 ? null
-                : new Again(request.key, proposal(name, request));
+                : new DuplicateWrite(request.key, proposal(id, request));
     }
 
     /** What a write leaves bears its name. */
-    private static Content content(long name) {
-        return new Content("text/plain", new byte[] {(byte) name});
+    private static Content content(long id) {
+        return new Content("text/plain", new byte[] {(byte) id});
     }
 
     /** The write that has left the state, or 0 where there is no value. */
-    static long nameOf(RegisterState state) {
+    static long writeIdOf(RegisterState state) {
         Content content = state.content();
         return content == null ? 0 : content.bytes()[0];
     }
 
-    private Version newVersion(long name, String key) {
-        if (!cluster.has(RegisterFault.VERSION_COUNTS)) {
-            return new Version(1, name);
+    private Version newVersion(long id, String key) {
+        if (!cluster.hasFault(RegisterFault.VERSIONS_RESTART_AFTER_PURGE)) {
+            return new Version(1, id);
         }
         RegisterState latest = cluster.latestState(key);
         Version last = latest == null ? null : latest.version();
         return new Version(1, last == null ? 1 : last.number() + 1);
     }
 
-    private Version versionOf(long name) {
-        return versions.getOrDefault(name, new Version(1, name));
+    private Version versionOf(long id) {
+        return versions.getOrDefault(id, new Version(1, id));
     }
 
-    private RegisterOperation wish(long name, Asked request) {
-        Version version = versions.computeIfAbsent(name, _ -> newVersion(name, request.key));
-        FencingToken fence = request.token == 0 ? null : new FencingToken("lock", request.token);
+    private RegisterOperation toOperation(long id, TrackedRequest request) {
+        Version version = versions.computeIfAbsent(id, _ -> newVersion(id, request.key));
+        FencingToken fencingToken =
+                request.token == 0 ? null : new FencingToken("lock", request.token);
         Condition condition =
-                switch (request.wanted) {
-                    case Wanted.PutIfAbsent _ -> Condition.Absent.ABSENT;
-                    case Wanted.PutIfUnchanged(long since) ->
-                            new Condition.Unchanged(versionOf(since));
-                    case Wanted.Read _, Wanted.Put _, Wanted.Delete _, Wanted.Touch _ ->
+                switch (request.operation) {
+                    case ModelOperation.PutIfAbsent _ -> Condition.Absent.ABSENT;
+                    case ModelOperation.PutIfUnchanged(long expectedWriteId) ->
+                            new Condition.Unchanged(versionOf(expectedWriteId));
+                    case ModelOperation.Read _,
+                            ModelOperation.Put _,
+                            ModelOperation.Delete _,
+                            ModelOperation.RecordToken _ ->
                             Condition.Always.ALWAYS;
                 };
-        return switch (request.wanted) {
-            case Wanted.Read _, Wanted.Touch _ -> new RegisterOperation.Read(fence);
-            case Wanted.Delete _ ->
-                    new RegisterOperation.Write(version, condition, Tombstone.TOMBSTONE, fence);
-            case Wanted.Put _, Wanted.PutIfAbsent _, Wanted.PutIfUnchanged _ ->
-                    new RegisterOperation.Write(version, condition, content(name), fence);
+        return switch (request.operation) {
+            case ModelOperation.Read _, ModelOperation.RecordToken _ ->
+                    new RegisterOperation.Read(fencingToken);
+            case ModelOperation.Delete _ ->
+                    new RegisterOperation.Write(
+                            version, condition, Tombstone.TOMBSTONE, fencingToken);
+            case ModelOperation.Put _,
+                    ModelOperation.PutIfAbsent _,
+                    ModelOperation.PutIfUnchanged _ ->
+                    new RegisterOperation.Write(version, condition, content(id), fencingToken);
         };
     }
 
-    private void heard(Asked request, RegisterResult outcome) {
-        if (request.ended != null || request.isNothingDone) {
+    private void recordResult(TrackedRequest request, RegisterResult outcome) {
+        if (request.response != null || request.hadNoEffect) {
             return;
         }
         switch (outcome) {
-            case RegisterResult.NotDone _, RegisterResult.NoTime _ -> request.isNothingDone = true;
+            case RegisterResult.NotDone _, RegisterResult.NoClusterTime _ ->
+                    request.hadNoEffect = true;
             case RegisterResult.Unknown _ ->
-                    request.isNothingDone = cluster.has(RegisterFault.SURE_FAILURE);
+                    request.hadNoEffect =
+                            cluster.hasFault(RegisterFault.UNKNOWN_REPORTED_AS_NOT_DONE);
             case RegisterResult.Found _,
                     RegisterResult.ConditionFailed _,
                     RegisterResult.Fenced _,
                     RegisterResult.Written _,
                     RegisterResult.IdInUse _,
-                    RegisterResult.AskArchive _ ->
-                    request.ended = ended(cluster.time(), outcome);
+                    RegisterResult.CheckArchive _ ->
+                    request.response = toResponse(cluster.time(), outcome);
         }
     }
 
-    boolean isAnswered(long name) {
-        Asked request = asked.get(name);
-        return request != null && request.ended != null;
+    boolean hasResponse(long id) {
+        TrackedRequest request = requests.get(id);
+        return request != null && request.response != null;
     }
 
     /** How many requests were answered. */
-    long answered() {
-        return asked.values().stream().filter(one -> one.ended != null).count();
+    long responseCount() {
+        return requests.values().stream().filter(request -> request.response != null).count();
     }
 
     /** The requests to a key that may have had an effect, or were answered. */
     List<Request> history(String key) {
         List<Request> history = new ArrayList<>();
-        TreeMap<Long, Long> touches = new TreeMap<>();
-        for (Asked one : asked.values()) {
-            if (one.key.equals(key) && !one.isNothingDone) {
-                history.add(new Request(one.name, one.wanted, one.token, one.began, one.ended));
+        TreeMap<Long, Long> firstUseByToken = new TreeMap<>();
+        for (TrackedRequest request : requests.values()) {
+            if (request.key.equals(key) && !request.hadNoEffect) {
+                history.add(
+                        new Request(
+                                request.writeId,
+                                request.operation,
+                                request.token,
+                                request.startTime,
+                                request.response));
             }
-            if (one.key.equals(key) && one.token != 0) {
-                touches.merge(one.token, one.began, Math::min);
+            if (request.key.equals(key) && request.token != 0) {
+                firstUseByToken.merge(request.token, request.startTime, Math::min);
             }
         }
-        touches.forEach((token, began) ->
-                history.add(new Request(0, Wanted.Touch.TOUCH, token, began, null)));
+        firstUseByToken.forEach((token, startTime) ->
+                history.add(
+                        new Request(
+                                0,
+                                ModelOperation.RecordToken.RECORD_TOKEN,
+                                token,
+                                startTime,
+                                null)));
         return history;
     }
 
-    private Ended ended(long at, RegisterResult outcome) {
+    private ObservedResponse toResponse(long endTime, RegisterResult outcome) {
         return switch (outcome) {
-            case RegisterResult.Found(RegisterState state) -> new Ended(at, false, nameOf(state));
+            case RegisterResult.Found(RegisterState state) ->
+                    new ObservedResponse(endTime, false, writeIdOf(state));
             case RegisterResult.ConditionFailed failed ->
-                    new Ended(at, false, writerOf(failed.present()));
-            case RegisterResult.Fenced _ -> new Ended(at, false, Linearizability.FENCED);
-            case RegisterResult.Written _ -> new Ended(at, true, 0);
+                    new ObservedResponse(endTime, false, writeIdOfVersion(failed.currentVersion()));
+            case RegisterResult.Fenced _ ->
+                    new ObservedResponse(endTime, false, Linearizability.FENCED);
+            case RegisterResult.Written _ -> new ObservedResponse(endTime, true, 0);
             case RegisterResult.Unknown _,
-                    RegisterResult.NoTime _,
+                    RegisterResult.NoClusterTime _,
                     RegisterResult.NotDone _,
                     RegisterResult.IdInUse _,
-                    RegisterResult.AskArchive _ ->
+                    RegisterResult.CheckArchive _ ->
                     throw new IllegalArgumentException("no answer: " + outcome);
         };
     }
 
-    private long writerOf(@Nullable Version version) {
+    private long writeIdOfVersion(@Nullable Version version) {
         return versions.descendingKeySet().stream()
-                .filter(name -> versionOf(name).equals(version))
+                .filter(id -> versionOf(id).equals(version))
                 .findFirst()
                 .orElse(0L);
     }

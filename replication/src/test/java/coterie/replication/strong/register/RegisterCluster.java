@@ -1,6 +1,6 @@
 package coterie.replication.strong.register;
 
-import coterie.replication.strong.register.Linearizability.Wanted;
+import coterie.replication.strong.register.Linearizability.ModelOperation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,52 +19,55 @@ import org.jspecify.annotations.Nullable;
 final class RegisterCluster {
 
     /** After so many attempts a proposer gives its round up. */
-    static final int ATTEMPTS = 4;
+    static final int MAX_ATTEMPTS = 4;
 
     final @Nullable RegisterFault fault;
-    final int[] jumps;
+    final int[] roundIncrements;
     boolean hasVolatilePromises;
     final List<RegisterNode> nodes = new ArrayList<>();
     private final List<Ring> rings = new ArrayList<>();
     final RegisterClients clients = new RegisterClients(this);
-    private List<Letter> written = new ArrayList<>();
+    private List<SimulatedMessage> outbox = new ArrayList<>();
     private long time;
 
     /**
      * The lists in force from an epoch on.
      *
-     * @param lists one, or the old and the new one
-     * @param renewed who has a new disk from then on, or -1
+     * @param primariesByRing one, or the old and the new one
+     * @param nodeWithNewDisk who has a new disk from then on, or -1
      * @param step of the change: 0 for none, 1 for begin, 2 for switch
      */
-    record Ring(List<List<Integer>> lists, int renewed, int step) {
+    record Ring(List<List<Integer>> primariesByRing, int nodeWithNewDisk, int step) {
 
         boolean isChanging() {
             return step > 0;
         }
 
-        boolean has(int node) {
-            return lists.stream().anyMatch(list -> list.contains(node));
+        boolean contains(int node) {
+            return primariesByRing.stream().anyMatch(primaries -> primaries.contains(node));
         }
     }
 
     /**
-     * @param rounds that the nodes have used for other keys, one for each node
-     * @param jumps by how many a node raises its rounds each time
+     * @param initialRounds that the nodes have used for other keys, one for each node
+     * @param roundIncrements by how many a node raises its rounds each time
      */
     RegisterCluster(
-            List<Integer> members, int[] rounds, int[] jumps, @Nullable RegisterFault fault) {
+            List<Integer> members,
+            int[] initialRounds,
+            int[] roundIncrements,
+            @Nullable RegisterFault fault) {
         this.fault = fault;
-        this.jumps = jumps;
+        this.roundIncrements = roundIncrements;
         rings.add(new Ring(List.of(List.of()), -1, 0));
         rings.add(new Ring(List.of(members), -1, 0));
-        for (int i = 0; i < rounds.length; i++) {
-            nodes.add(new RegisterNode(this, i, members.contains(i), rounds[i]));
+        for (int i = 0; i < initialRounds.length; i++) {
+            nodes.add(new RegisterNode(this, i, members.contains(i), initialRounds[i]));
         }
     }
 
-    boolean has(RegisterFault one) {
-        return fault == one;
+    boolean hasFault(RegisterFault expected) {
+        return fault == expected;
     }
 
     long time() {
@@ -75,23 +78,26 @@ final class RegisterCluster {
         return rings.get(epoch);
     }
 
-    Ring latest() {
+    Ring latestRing() {
         return rings.getLast();
     }
 
-    AcceptorSet electorate(int epoch) {
-        List<List<Integer>> lists = ring(epoch).lists();
+    AcceptorSet acceptors(int epoch) {
+        List<List<Integer>> primariesByRing = ring(epoch).primariesByRing();
         List<List<Integer>> counted =
-                has(RegisterFault.NEW_LIST_ALONE) ? List.of(lists.getLast()) : lists;
+                hasFault(RegisterFault.QUORUM_IGNORES_OLD_RING)
+                        ? List.of(primariesByRing.getLast())
+                        : primariesByRing;
         return new AcceptorSet(
                 counted.stream()
-                        .map(list -> list.stream().map(RegisterNode.NAMES::get).toList())
+                        .map(primaries ->
+                                primaries.stream().map(RegisterNode.NODE_IDS::get).toList())
                         .toList());
     }
 
     Set<Integer> members(int epoch) {
         Set<Integer> members = new TreeSet<>();
-        ring(epoch).lists().forEach(members::addAll);
+        ring(epoch).primariesByRing().forEach(members::addAll);
         return members;
     }
 
@@ -101,213 +107,249 @@ final class RegisterCluster {
             int epoch,
             String key,
             AcceptorRequest request,
-            @Nullable Object asker) {
-        written.add(new Letter(Letter.kindOf(request), from, to, epoch, key, request, null, asker));
+            @Nullable Object attachment) {
+        outbox.add(
+                new SimulatedMessage(
+                        SimulatedMessage.kindOf(request),
+                        from,
+                        to,
+                        epoch,
+                        key,
+                        request,
+                        null,
+                        attachment));
     }
 
     /** The letters that were written since the last time. */
-    List<Letter> outgoing() {
-        List<Letter> letters = written;
-        written = new ArrayList<>();
-        return letters;
+    List<SimulatedMessage> takeOutgoing() {
+        List<SimulatedMessage> messages = outbox;
+        outbox = new ArrayList<>();
+        return messages;
     }
 
-    boolean ask(long name, int at, String key, Wanted wanted) {
+    boolean submit(long id, int nodeIndex, String key, ModelOperation operation) {
         time++;
-        RegisterNode node = nodes.get(at);
-        if (!node.isUp || clients.hasAsked(name)) {
+        RegisterNode node = nodes.get(nodeIndex);
+        if (!node.isUp || clients.hasStarted(id)) {
             return false;
         }
-        node.proposers.submit(key, clients.ask(name, key, wanted));
+        node.proposers.submit(key, clients.start(id, key, operation));
         return true;
     }
 
-    void askAgain(long name, int at) {
-        RegisterClients.Again again = clients.again(name);
-        if (again != null && nodes.get(at).isUp) {
-            nodes.get(at).proposers.submit(again.key(), again.proposal());
+    void submitDuplicate(long id, int nodeIndex) {
+        RegisterClients.DuplicateWrite duplicate = clients.duplicate(id);
+        if (duplicate != null && nodes.get(nodeIndex).isUp) {
+            nodes.get(nodeIndex).proposers.submit(duplicate.key(), duplicate.proposal());
         }
     }
 
-    void deliver(Letter letter) {
+    void deliver(SimulatedMessage message) {
         time++;
-        RegisterNode node = nodes.get(letter.to());
+        RegisterNode node = nodes.get(message.to());
         if (!node.isUp) {
             return;
         }
-        boolean isFetch = letter.kind() == Letter.Kind.FETCH;
-        if (letter.epoch() > node.epoch && !(isFetch && has(RegisterFault.OLD_SOURCE))) {
-            node.adopt(letter.epoch());
+        boolean isFetch = message.kind() == SimulatedMessage.Kind.FETCH;
+        if (message.epoch() > node.epoch
+                && !(isFetch && hasFault(RegisterFault.FETCH_SERVED_IN_OLD_EPOCH))) {
+            node.advanceTo(message.epoch());
         }
-        if (letter.kind() == Letter.Kind.FETCHED) {
-            if (letter.epoch() == node.epoch && letter.asker() instanceof Told told) {
-                node.fetched(letter.from(), told.since(), told.registers());
+        if (message.kind() == SimulatedMessage.Kind.FETCH_REPLY) {
+            if (message.epoch() == node.epoch
+                    && message.attachment() instanceof FetchResult result) {
+                node.onFetchReply(message.from(), result.catchUpEpoch(), result.registers());
             }
-        } else if (letter.answer() != null) {
-            node.take(letter);
-        } else if (!node.isBlank
-                && letter.epoch() >= node.epoch - (has(RegisterFault.DRAFT_RING) ? 1 : 0)
-                && members(letter.epoch()).contains(letter.to())) {
-            serve(node, letter);
+        } else if (message.reply() != null) {
+            node.onReply(message);
+        } else if (!node.hasUnregisteredDisk
+                && message.epoch()
+                        >= node.epoch - (hasFault(RegisterFault.SERVES_PREVIOUS_EPOCH) ? 1 : 0)
+                && members(message.epoch()).contains(message.to())) {
+            serve(node, message);
         }
     }
 
     /** What a replica tells one that has to learn. */
-    private record Told(int since, TreeMap<String, Register> registers) {}
+    private record FetchResult(int catchUpEpoch, TreeMap<String, Register> registers) {}
 
-    private void serve(RegisterNode node, Letter letter) {
-        AcceptorRequest request = letter.request();
+    private void serve(RegisterNode node, SimulatedMessage message) {
+        AcceptorRequest request = message.request();
         if (request == null) {
-            boolean mayTell =
-                    node.partition.whole()
-                            && !node.lacksAny()
-                            && ring(letter.epoch()).lists().getFirst().contains(node.number);
-            if (mayTell && letter.asker() instanceof Integer since) {
-                Told told = new Told(since, new TreeMap<>(node.registers));
-                write(Letter.Kind.FETCHED, letter.to(), letter.from(), letter.epoch(), told);
+            boolean canServeFetch =
+                    node.partition.isComplete()
+                            && !node.hasIncompleteRegister()
+                            && ring(message.epoch())
+                                    .primariesByRing()
+                                    .getFirst()
+                                    .contains(node.index);
+            if (canServeFetch && message.attachment() instanceof Integer catchUpEpoch) {
+                FetchResult result = new FetchResult(catchUpEpoch, new TreeMap<>(node.registers));
+                sendFetchMessage(
+                        SimulatedMessage.Kind.FETCH_REPLY,
+                        message.to(),
+                        message.from(),
+                        message.epoch(),
+                        result);
             }
             return;
         }
-        AcceptorReply answer = node.receive(letter.key(), request);
-        boolean isAnswered =
+        AcceptorReply reply = node.receive(message.key(), request);
+        boolean needsReply =
                 !(request instanceof AcceptorRequest.Copy)
-                        && !(request instanceof AcceptorRequest.Drop);
-        if (isAnswered) {
-            written.add(
-                    new Letter(
-                            Letter.kindOfAnswerTo(request),
-                            letter.to(),
-                            letter.from(),
-                            letter.epoch(),
-                            letter.key(),
+                        && !(request instanceof AcceptorRequest.PurgeTombstone);
+        if (needsReply) {
+            outbox.add(
+                    new SimulatedMessage(
+                            SimulatedMessage.kindOfReplyTo(request),
+                            message.to(),
+                            message.from(),
+                            message.epoch(),
+                            message.key(),
                             request,
-                            answer,
-                            letter.asker()));
+                            reply,
+                            message.attachment()));
         }
     }
 
-    private void write(Letter.Kind kind, int from, int to, int epoch, Object about) {
-        written.add(new Letter(kind, from, to, epoch, "", null, null, about));
+    private void sendFetchMessage(
+            SimulatedMessage.Kind kind, int from, int to, int epoch, Object attachment) {
+        outbox.add(new SimulatedMessage(kind, from, to, epoch, "", null, null, attachment));
     }
 
     /** A request with all its letters among some nodes, at once; or only until votes are asked. */
-    boolean askAmong(
-            long name, int at, String key, Wanted wanted, Set<Integer> among, boolean isHalf) {
-        List<Letter> kept = outgoing();
-        if (!ask(name, at, key, wanted)) {
-            written = kept;
+    boolean runRequest(
+            long id,
+            int nodeIndex,
+            String key,
+            ModelOperation operation,
+            Set<Integer> participants,
+            boolean isPhase1Only) {
+        List<SimulatedMessage> deferred = takeOutgoing();
+        if (!submit(id, nodeIndex, key, operation)) {
+            outbox = deferred;
             return false;
         }
-        Predicate<Letter> passes =
-                letter ->
-                        (among.contains(letter.from()) || letter.from() == at)
-                                && (among.contains(letter.to()) || letter.to() == at)
-                                && !(isHalf && letter.kind() == Letter.Kind.ACCEPT);
+        Predicate<SimulatedMessage> isDeliverable =
+                message ->
+                        (participants.contains(message.from()) || message.from() == nodeIndex)
+                                && (participants.contains(message.to())
+                                        || message.to() == nodeIndex)
+                                && !(isPhase1Only
+                                        && message.kind() == SimulatedMessage.Kind.ACCEPT);
         for (int i = 0; i < 6; i++) {
-            Deque<Letter> way = new ArrayDeque<>(outgoing());
-            while (!way.isEmpty()) {
-                Letter letter = way.remove();
-                if (passes.test(letter)) {
-                    deliver(letter);
-                    way.addAll(outgoing());
+            Deque<SimulatedMessage> inFlight = new ArrayDeque<>(takeOutgoing());
+            while (!inFlight.isEmpty()) {
+                SimulatedMessage message = inFlight.remove();
+                if (isDeliverable.test(message)) {
+                    deliver(message);
+                    inFlight.addAll(takeOutgoing());
                 } else {
-                    kept.add(letter);
+                    deferred.add(message);
                 }
             }
-            boolean goesOn =
-                    !clients.isAnswered(name)
-                            && !isHalf
-                            && (nodes.get(at).proposers.timeOut(key)
-                                    || nodes.get(at).proposers.settleOldest());
-            if (!goesOn) {
+            boolean shouldRetry =
+                    !clients.hasResponse(id)
+                            && !isPhase1Only
+                            && (nodes.get(nodeIndex).proposers.timeOutRound(key)
+                                    || nodes.get(nodeIndex).proposers.timeOutOldestRead());
+            if (!shouldRetry) {
                 break;
             }
         }
-        kept.addAll(outgoing());
-        written = kept;
+        deferred.addAll(takeOutgoing());
+        outbox = deferred;
         return true;
     }
 
-    boolean begin(List<Integer> list) {
-        Ring now = latest();
-        if (now.isChanging()
-                || now.lists().getFirst().equals(list)
-                || nodes.stream().anyMatch(node -> node.isBlank)) {
+    boolean beginRingChange(List<Integer> primaries) {
+        Ring current = latestRing();
+        if (current.isChanging()
+                || current.primariesByRing().getFirst().equals(primaries)
+                || nodes.stream().anyMatch(node -> node.hasUnregisteredDisk)) {
             return false;
         }
-        rings.add(new Ring(List.of(now.lists().getFirst(), list), -1, 1));
+        rings.add(new Ring(List.of(current.primariesByRing().getFirst(), primaries), -1, 1));
         return true;
     }
 
     /** The next step, once a majority of the new list knows all that was chosen before. */
-    boolean step() {
-        Ring now = latest();
-        if (!now.isChanging()) {
+    boolean advanceRingChange() {
+        Ring current = latestRing();
+        if (!current.isChanging()) {
             return false;
         }
-        int began = rings.size() - 1;
-        while (rings.get(began - 1).isChanging()) {
-            began--;
+        int changeStartEpoch = rings.size() - 1;
+        while (rings.get(changeStartEpoch - 1).isChanging()) {
+            changeStartEpoch--;
         }
-        List<Integer> next = now.lists().getLast();
-        int first = began;
-        List<Integer> ready = next.stream().filter(one -> isReady(one, first)).toList();
-        boolean awaitsNewcomers =
-                has(RegisterFault.NEWCOMERS_ONLY)
+        List<Integer> next = current.primariesByRing().getLast();
+        int startEpoch = changeStartEpoch;
+        List<Integer> ready =
+                next.stream().filter(candidate -> isReady(candidate, startEpoch)).toList();
+        boolean awaitsNewReplicas =
+                hasFault(RegisterFault.ONLY_NEW_REPLICAS_CATCH_UP)
                         && next.stream()
-                                .anyMatch(one ->
-                                        !ready.contains(one)
-                                                && !now.lists().getFirst().contains(one));
-        boolean isEarly = ready.size() <= next.size() / 2 && !has(RegisterFault.EARLY_FINISH);
-        if (awaitsNewcomers || isEarly) {
+                                .anyMatch(candidate ->
+                                        !ready.contains(candidate)
+                                                && !current.primariesByRing()
+                                                        .getFirst()
+                                                        .contains(candidate));
+        boolean isEarly =
+                ready.size() <= next.size() / 2
+                        && !hasFault(RegisterFault.RING_CHANGE_FINISHES_EARLY);
+        if (awaitsNewReplicas || isEarly) {
             return false;
         }
-        rings.add(now.step() == 1 ? new Ring(now.lists(), -1, 2) : new Ring(List.of(next), -1, 0));
+        rings.add(
+                current.step() == 1
+                        ? new Ring(current.primariesByRing(), -1, 2)
+                        : new Ring(List.of(next), -1, 0));
         return true;
     }
 
-    private boolean isReady(int member, int began) {
+    private boolean isReady(int member, int changeStartEpoch) {
         RegisterNode node = nodes.get(member);
-        boolean knows = node.isFresh && !node.lacksAny();
-        return node.epoch >= began
-                && node.partition.whole()
-                && (knows || has(RegisterFault.NEWCOMERS_ONLY));
+        boolean isCaughtUp = node.isCaughtUp && !node.hasIncompleteRegister();
+        return node.epoch >= changeStartEpoch
+                && node.partition.isComplete()
+                && (isCaughtUp || hasFault(RegisterFault.ONLY_NEW_REPLICAS_CATCH_UP));
     }
 
-    boolean cancel() {
-        if (!latest().isChanging()) {
+    boolean cancelRingChange() {
+        if (!latestRing().isChanging()) {
             return false;
         }
-        rings.add(new Ring(List.of(latest().lists().getFirst()), -1, 0));
+        rings.add(new Ring(List.of(latestRing().primariesByRing().getFirst()), -1, 0));
         return true;
     }
 
-    boolean learn(int at) {
-        RegisterNode node = nodes.get(at);
+    boolean advanceEpoch(int nodeIndex) {
+        RegisterNode node = nodes.get(nodeIndex);
         if (!node.isUp || node.epoch == rings.size() - 1) {
             return false;
         }
-        node.adopt(node.epoch + 1);
+        node.advanceTo(node.epoch + 1);
         return true;
     }
 
-    boolean crash(int at) {
-        if (!nodes.get(at).isUp) {
+    boolean crash(int nodeIndex) {
+        if (!nodes.get(nodeIndex).isUp) {
             return false;
         }
-        nodes.get(at).crash();
+        nodes.get(nodeIndex).crash();
         return true;
     }
 
-    void restart(int at) {
-        if (!nodes.get(at).isUp) {
-            nodes.get(at).restart();
+    void restart(int nodeIndex) {
+        if (!nodes.get(nodeIndex).isUp) {
+            nodes.get(nodeIndex).restart();
         }
     }
 
-    boolean loseDisk(int at) {
-        RegisterNode node = nodes.get(at);
-        if (node.isBlank || !maySpare(node)) {
+    boolean loseDisk(int nodeIndex) {
+        RegisterNode node = nodes.get(nodeIndex);
+        if (node.hasUnregisteredDisk || !canLoseData(node)) {
             return false;
         }
         node.loseDisk();
@@ -315,58 +357,66 @@ final class RegisterCluster {
     }
 
     /** The log says that the node has a new disk, in a new epoch. */
-    void renewDisk(int at) {
-        if (nodes.get(at).isBlank) {
-            rings.add(new Ring(latest().lists(), at, latest().step()));
-            nodes.get(at).adopt(rings.size() - 1);
+    void registerNewDisk(int nodeIndex) {
+        if (nodes.get(nodeIndex).hasUnregisteredDisk) {
+            rings.add(new Ring(latestRing().primariesByRing(), nodeIndex, latestRing().step()));
+            nodes.get(nodeIndex).advanceTo(rings.size() - 1);
         }
     }
 
-    void fetch(int at, int from) {
-        RegisterNode node = nodes.get(at);
-        boolean isSource = ring(node.epoch).lists().getFirst().contains(from);
-        if (node.isUp && node.hasToLearn() && at != from && isSource) {
-            write(Letter.Kind.FETCH, at, from, node.epoch, node.asksSince);
+    void fetch(int nodeIndex, int from) {
+        RegisterNode node = nodes.get(nodeIndex);
+        boolean isSource = ring(node.epoch).primariesByRing().getFirst().contains(from);
+        if (node.isUp && node.needsCatchUp() && nodeIndex != from && isSource) {
+            sendFetchMessage(
+                    SimulatedMessage.Kind.FETCH, nodeIndex, from, node.epoch, node.catchUpEpoch);
         }
     }
 
-    void rot(int at, String key) {
-        RegisterNode node = nodes.get(at);
+    void corrupt(int nodeIndex, String key) {
+        RegisterNode node = nodes.get(nodeIndex);
         Register register = node.registers.get(key);
-        if (register != null && !node.lacks(register) && node.partition.whole() && maySpare(node)) {
-            node.rot(key);
+        if (register != null
+                && !node.isIncomplete(register)
+                && node.partition.isComplete()
+                && canLoseData(node)) {
+            node.corrupt(key);
         }
     }
 
     /** Whether one more may lose what it knows: never more than a minority of a list at a time. */
-    private boolean maySpare(RegisterNode node) {
-        int first = nodes.stream().mapToInt(one -> one.epoch).min().orElseThrow();
-        for (int epoch = first; epoch < rings.size(); epoch++) {
-            List<Integer> list = ring(epoch).lists().getFirst();
-            long others =
-                    list.stream()
-                            .filter(member -> member != node.number)
+    private boolean canLoseData(RegisterNode node) {
+        int lowestEpoch = nodes.stream().mapToInt(candidate -> candidate.epoch).min().orElseThrow();
+        for (int epoch = lowestEpoch; epoch < rings.size(); epoch++) {
+            List<Integer> primaries = ring(epoch).primariesByRing().getFirst();
+            long otherIncompleteReplicas =
+                    primaries.stream()
+                            .filter(member -> member != node.index)
                             .map(nodes::get)
-                            .filter(one -> one.isBlank || !one.partition.whole() || one.lacksAny())
+                            .filter(candidate ->
+                                    candidate.hasUnregisteredDisk
+                                            || !candidate.partition.isComplete()
+                                            || candidate.hasIncompleteRegister())
                             .count();
-            if (list.contains(node.number) && others + 1 > (list.size() - 1) / 2) {
+            if (primaries.contains(node.index)
+                    && otherIncompleteReplicas + 1 > (primaries.size() - 1) / 2) {
                 return false;
             }
         }
-        return node.partition.whole();
+        return node.partition.isComplete();
     }
 
     /** The write that left the latest value that anybody holds, or null where there is none. */
-    @Nullable Long latestWrite(String key) {
+    @Nullable Long latestWriteId(String key) {
         RegisterState latest = latestState(key);
-        return latest == null || !latest.isPresent() ? null : RegisterClients.nameOf(latest);
+        return latest == null || !latest.isPresent() ? null : RegisterClients.writeIdOf(latest);
     }
 
     @Nullable RegisterState latestState(String key) {
         return nodes.stream()
                 .map(node -> node.registers.get(key))
                 .filter(register -> register != null)
-                .max((one, other) -> one.ballot().compareTo(other.ballot()))
+                .max((first, second) -> first.ballot().compareTo(second.ballot()))
                 .map(Register::state)
                 .orElse(null);
     }

@@ -1,6 +1,6 @@
 package coterie.replication.strong.register;
 
-import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -18,62 +18,63 @@ import org.jspecify.annotations.Nullable;
 final class RegisterNode {
 
     /** A list has at most so many members, so that names are cheap to tell apart. */
-    static final List<NodeId> NAMES =
+    static final List<NodeId> NODE_IDS =
             List.of("a", "b", "c", "d", "e", "f", "g").stream().map(NodeId::new).toList();
 
     private final RegisterCluster cluster;
-    final int number;
+    final int index;
     final Map<String, Register> registers = new TreeMap<>();
-    final Set<Integer> sources = new TreeSet<>();
-    final Map<String, Removal> removals = new HashMap<>();
+    final Set<Integer> fetchedSources = new TreeSet<>();
+    final Map<String, PendingPurge> pendingPurges = new HashMap<>();
     PartitionState partition;
     boolean isUp = true;
-    boolean isBlank;
-    boolean isFresh;
+    boolean hasUnregisteredDisk;
+    boolean isCaughtUp;
     int epoch = 1;
-    int asksSince = 1;
+    int catchUpEpoch = 1;
     @Nullable Map<String, Register> snapshot;
     NodeProposers proposers;
     private VolatilePromises promises = new VolatilePromises();
 
     /** Who holds a tombstone that is to be forgotten. */
-    record Removal(Ballot ballot, Set<Integer> holders) {}
+    record PendingPurge(Ballot ballot, Set<Integer> holders) {}
 
-    RegisterNode(RegisterCluster cluster, int number, boolean isMember, long rounds) {
+    RegisterNode(RegisterCluster cluster, int index, boolean isMember, long rounds) {
         this.cluster = cluster;
-        this.number = number;
+        this.index = index;
         this.proposers = new NodeProposers(cluster, this, 1, rounds);
-        this.partition = PartitionState.initial(1, isMember ? Part.MEMBER : Part.NONE);
+        this.partition =
+                PartitionState.initial(1, isMember ? ReplicaRole.CURRENT : ReplicaRole.NONE);
     }
 
-    private boolean has(RegisterFault fault) {
+    private boolean hasFault(RegisterFault fault) {
         return cluster.fault == fault;
     }
 
     /** Takes an answer to a request of this node's. */
-    void take(Letter letter) {
-        AcceptorReply answer = letter.answer();
-        AcceptorRequest request = letter.request();
-        if (letter.epoch() != epoch || request == null || answer == null) {
+    void onReply(SimulatedMessage message) {
+        AcceptorReply reply = message.reply();
+        AcceptorRequest request = message.request();
+        if (message.epoch() != epoch || request == null || reply == null) {
             return;
         }
-        if (request instanceof AcceptorRequest.Hold(Ballot ballot)) {
-            holds(letter.from(), letter.key(), ballot, answer);
+        if (request instanceof AcceptorRequest.CheckTombstone(Ballot ballot)) {
+            onPurgeCheckReply(message.from(), message.key(), ballot, reply);
         } else {
-            proposers.take(letter, request, answer);
+            proposers.dispatchReply(message, request, reply);
         }
     }
 
-    boolean isSettled() {
-        return cluster.ring(epoch).lists().size() == 1;
+    boolean isRingSettled() {
+        return cluster.ring(epoch).primariesByRing().size() == 1;
     }
 
     private Acceptor acceptor(String key) {
-        return new Acceptor(partition, registers.get(key), isSettled());
+        return new Acceptor(partition, registers.get(key), isRingSettled());
     }
 
     private AcceptorReply store(String key, Acceptor acceptor, AcceptorRequest request) {
-        AcceptorReply answer = acceptor.answer(request);
+        AcceptorReply reply = acceptor.handle(request);
         partition = acceptor.partition();
         Register after = acceptor.register();
         if (after == null) {
@@ -81,7 +82,7 @@ final class RegisterNode {
         } else {
             registers.put(key, after);
         }
-        return answer;
+        return reply;
     }
 
     /** Keeps a promise in memory if the schedule and the stored state allow it. */
@@ -90,119 +91,135 @@ final class RegisterNode {
             return serve(name, request);
         }
         Key key = Key.of("b", name.getBytes(StandardCharsets.UTF_8));
-        PartitionId only = PartitionId.of(0);
-        promises.open(only, has(RegisterFault.VOLATILE_NO_BOUND) ? Ballot.NONE : partition.high());
-        promises.enter(epoch);
-        AcceptorReply refusal = promises.refusal(only, key, request);
-        if (refusal != null) {
-            return refusal;
+        PartitionId partitionId = PartitionId.of(0);
+        promises.recordStartupCeiling(
+                partitionId,
+                hasFault(RegisterFault.RESTART_IGNORES_CEILING)
+                        ? Ballot.NONE
+                        : partition.promiseCeiling());
+        promises.advanceToEpoch(epoch);
+        AcceptorReply rejection = promises.rejectionOf(partitionId, key, request);
+        if (rejection != null) {
+            return rejection;
         }
         if (request instanceof AcceptorRequest.Prepare(Ballot ballot)
-                && (VolatilePromises.isCovered(ballot, partition)
-                        || has(RegisterFault.VOLATILE_ABOVE_BOUND))) {
+                && (VolatilePromises.canPromiseInMemory(ballot, partition)
+                        || hasFault(RegisterFault.VOLATILE_PROMISE_ABOVE_CEILING))) {
             promises.add(key, ballot);
-            return acceptor(name).answer(request);
+            return acceptor(name).handle(request);
         }
-        promises.stored(key, request);
+        promises.onStored(key, request);
         return serve(name, request);
     }
 
     /** Answers as a replica, by the mistakes that are built in. */
     AcceptorReply serve(String key, AcceptorRequest request) {
         Register before = registers.get(key);
-        if (has(RegisterFault.REUSE_BALLOT)
+        if (hasFault(RegisterFault.REUSE_BALLOT)
                 && before != null
-                && request instanceof AcceptorRequest.Prepare(Ballot asked)
-                && asked.equals(before.promised())) {
-            registers.put(key, Forgetful.promised(before, Ballot.startOf(asked.epoch())));
+                && request instanceof AcceptorRequest.Prepare(Ballot preparedBallot)
+                && preparedBallot.equals(before.promised())) {
+            registers.put(
+                    key, FaultyStates.withPromise(before, Ballot.startOf(preparedBallot.epoch())));
         }
-        if (has(RegisterFault.COPY_REFUSED)
+        if (hasFault(RegisterFault.COPY_REJECTED_BY_PROMISE)
                 && before != null
-                && request instanceof AcceptorRequest.Copy(Ballot copied, var _)
-                && before.promised().isAbove(copied)) {
-            return new AcceptorReply.Holds(false);
+                && request instanceof AcceptorRequest.Copy(Ballot copiedBallot, var _)
+                && before.promised().isAbove(copiedBallot)) {
+            return new AcceptorReply.Confirmation(false);
         }
-        boolean mayRemove =
-                request instanceof AcceptorRequest.Hold || request instanceof AcceptorRequest.Drop;
-        if (mayRemove && before != null && has(RegisterFault.GC_TOKENS)) {
-            registers.put(key, Forgetful.unguarded(before));
+        boolean isPurgeRequest =
+                request instanceof AcceptorRequest.CheckTombstone
+                        || request instanceof AcceptorRequest.PurgeTombstone;
+        if (isPurgeRequest && before != null && hasFault(RegisterFault.PURGE_LOSES_TOKEN)) {
+            registers.put(key, FaultyStates.withoutFencingToken(before));
         }
-        PartitionState was = partition;
-        if (request instanceof AcceptorRequest.Copy && has(RegisterFault.COPY_BELOW_FLOOR)) {
-            partition = Forgetful.floorless(was);
+        PartitionState oldPartition = partition;
+        if (request instanceof AcceptorRequest.Copy && hasFault(RegisterFault.COPY_BELOW_FLOOR)) {
+            partition = FaultyStates.withoutPromiseFloor(oldPartition);
         }
-        AcceptorReply answer = store(key, acceptor(key), request);
+        AcceptorReply reply = store(key, acceptor(key), request);
         Register after = registers.get(key);
         if (request instanceof AcceptorRequest.Copy) {
-            if (has(RegisterFault.COPY_BELOW_FLOOR)) {
-                partition = was;
+            if (hasFault(RegisterFault.COPY_BELOW_FLOOR)) {
+                partition = oldPartition;
             }
-            if (after != null && has(RegisterFault.COPY_VOTES)) {
-                registers.put(key, Forgetful.voted(after));
+            if (after != null && hasFault(RegisterFault.COPY_COUNTS_AS_VOTE)) {
+                registers.put(key, FaultyStates.asVoted(after));
             }
         }
-        if (request instanceof AcceptorRequest.Drop && has(RegisterFault.GC_NO_FLOOR)) {
-            partition = was;
+        if (request instanceof AcceptorRequest.PurgeTombstone
+                && hasFault(RegisterFault.PURGE_LOSES_PROMISES)) {
+            partition = oldPartition;
         }
-        if (request instanceof AcceptorRequest.Hold(Ballot ballot)
+        if (request instanceof AcceptorRequest.CheckTombstone(Ballot ballot)
                 && after != null
-                && has(RegisterFault.GC_COPIES)) {
-            return new AcceptorReply.Holds(partition.whole() && after.ballot().equals(ballot));
+                && hasFault(RegisterFault.PURGE_COUNTS_COPIES)) {
+            return new AcceptorReply.Confirmation(
+                    partition.isComplete() && after.ballot().equals(ballot));
         }
         if (request instanceof AcceptorRequest.Accept(Ballot ballot, var _, var _)
                 && before != null
                 && before.ballot().equals(ballot)
-                && has(RegisterFault.ACK_AS_NEXT)) {
+                && hasFault(RegisterFault.REPEATED_VOTE_CLAIMS_PROMISE)) {
             return new AcceptorReply.Voted(true);
         }
-        return Forgetful.answer(answer, cluster.fault);
+        return FaultyStates.alterReply(reply, cluster.fault);
     }
 
-    boolean lacks(Register register) {
-        return switch (register.knowledge()) {
-            case WHOLE -> false;
-            case PARTIAL -> !partition.whole();
-            case DAMAGED -> true;
+    boolean isIncomplete(Register register) {
+        return switch (register.voteIntegrity()) {
+            case COMPLETE -> false;
+            case PARTIAL -> !partition.isComplete();
+            case CORRUPT -> true;
         };
     }
 
-    boolean lacksAny() {
-        return registers.values().stream().anyMatch(this::lacks);
+    boolean hasIncompleteRegister() {
+        return registers.values().stream().anyMatch(this::isIncomplete);
     }
 
     /** Whether it has yet to learn: with a new disk, as a newcomer, or for the new list. */
-    boolean hasToLearn() {
+    boolean needsCatchUp() {
         RegisterCluster.Ring ring = cluster.ring(epoch);
-        boolean isNext = ring.lists().getLast().contains(number);
-        boolean isAsked =
-                ring.lists().size() == 2 && !isFresh && !has(RegisterFault.NEWCOMERS_ONLY);
-        return !isBlank && isNext && (!partition.whole() || isAsked);
+        boolean isInTargetRing = ring.primariesByRing().getLast().contains(index);
+        boolean isRequiredByRingChange =
+                ring.primariesByRing().size() == 2
+                        && !isCaughtUp
+                        && !hasFault(RegisterFault.ONLY_NEW_REPLICAS_CATCH_UP);
+        return !hasUnregisteredDisk
+                && isInTargetRing
+                && (!partition.isComplete() || isRequiredByRingChange);
     }
 
-    void fetched(int from, int since, Map<String, Register> told) {
-        List<Integer> old = cluster.ring(epoch).lists().getFirst();
-        if (!hasToLearn() || since != asksSince || !old.contains(from)) {
+    void onFetchReply(int from, int requestEpoch, Map<String, Register> fetchedRegisters) {
+        List<Integer> oldPrimaries = cluster.ring(epoch).primariesByRing().getFirst();
+        if (!needsCatchUp() || requestEpoch != catchUpEpoch || !oldPrimaries.contains(from)) {
             return;
         }
-        told.forEach((key, register) -> {
+        fetchedRegisters.forEach((key, register) -> {
             if (!register.ballot().equals(Ballot.NONE)) {
                 AcceptorReply _ =
                         serve(key, new AcceptorRequest.Copy(register.ballot(), register.state()));
             }
-            Register here = registers.get(key);
-            if (here != null
-                    && has(RegisterFault.AMNESIAC_EPOCH)
-                    && register.promised().isAbove(here.promised())) {
-                registers.put(key, Forgetful.promised(here, register.promised()));
+            Register local = registers.get(key);
+            if (local != null
+                    && hasFault(RegisterFault.WIPE_WITHOUT_NEW_EPOCH)
+                    && register.promised().isAbove(local.promised())) {
+                registers.put(key, FaultyStates.withPromise(local, register.promised()));
             }
         });
-        sources.add(from);
-        boolean isOld = old.contains(number);
-        boolean oneFewer = has(isOld ? RegisterFault.AMNESIAC_FEWER : RegisterFault.NEWCOMER_FEWER);
-        int wanted = cluster.electorate(epoch).sources() - (oneFewer ? 1 : 0);
-        if (sources.size() >= Math.max(1, wanted)) {
-            isFresh = true;
-            partition = partition.completed();
+        fetchedSources.add(from);
+        boolean isOldPrimary = oldPrimaries.contains(index);
+        boolean skipsOneSource =
+                hasFault(
+                        isOldPrimary
+                                ? RegisterFault.WIPED_REPLICA_SKIPS_A_SOURCE
+                                : RegisterFault.NEW_REPLICA_SKIPS_A_SOURCE);
+        int required = cluster.acceptors(epoch).requiredCatchUpSources() - (skipsOneSource ? 1 : 0);
+        if (fetchedSources.size() >= Math.max(1, required)) {
+            isCaughtUp = true;
+            partition = partition.asComplete();
         }
     }
 
@@ -210,186 +227,207 @@ final class RegisterNode {
      * Comes to a later epoch: one after the other, or at once, where it has slept and learns of the
      * last one alone.
      */
-    void adopt(int until) {
-        boolean hasSlept = cluster.jumps[number] > 1;
-        while (epoch < until) {
-            comeTo(hasSlept ? until : epoch + 1);
+    void advanceTo(int targetEpoch) {
+        boolean skipsEpochs = cluster.roundIncrements[index] > 1;
+        while (epoch < targetEpoch) {
+            enterEpoch(skipsEpochs ? targetEpoch : epoch + 1);
         }
-        removals.clear();
-        proposers.ringChanged();
+        pendingPurges.clear();
+        proposers.onRingChanged();
     }
 
-    private void comeTo(int next) {
-        RegisterCluster.Ring old = cluster.ring(epoch);
-        RegisterCluster.Ring now = cluster.ring(next);
+    private void enterEpoch(int newEpoch) {
+        RegisterCluster.Ring oldRing = cluster.ring(epoch);
+        RegisterCluster.Ring newRing = cluster.ring(newEpoch);
         boolean hasNewDisk =
-                IntStream.rangeClosed(epoch + 1, next)
-                        .anyMatch(each -> cluster.ring(each).renewed() == number);
-        boolean hasSlept = next > epoch + 1;
-        boolean wasInLists =
-                IntStream.range(epoch, next).allMatch(each -> cluster.ring(each).has(number));
+                IntStream.rangeClosed(epoch + 1, newEpoch)
+                        .anyMatch(ringEpoch -> cluster.ring(ringEpoch).nodeWithNewDisk() == index);
+        boolean skipsEpochs = newEpoch > epoch + 1;
+        boolean wasContinuousReplica =
+                IntStream.range(epoch, newEpoch)
+                        .allMatch(ringEpoch -> cluster.ring(ringEpoch).contains(index));
         PartitionState before = partition;
-        epoch = next;
-        partition = before.comeTo(next, part(now), wasInLists && !hasNewDisk);
-        isBlank &= !hasNewDisk;
-        boolean begins = now.isChanging() && !old.isChanging();
-        if (partition.since() != before.since() || begins || hasSlept) {
-            learnAnew();
-        } else if (!now.lists().getFirst().equals(old.lists().getFirst())) {
-            sources.clear();
+        epoch = newEpoch;
+        partition =
+                before.advanceTo(newEpoch, roleIn(newRing), wasContinuousReplica && !hasNewDisk);
+        hasUnregisteredDisk &= !hasNewDisk;
+        boolean startsRingChange = newRing.isChanging() && !oldRing.isChanging();
+        if (partition.sinceEpoch() != before.sinceEpoch() || startsRingChange || skipsEpochs) {
+            restartCatchUp();
+        } else if (!newRing.primariesByRing()
+                .getFirst()
+                .equals(oldRing.primariesByRing().getFirst())) {
+            fetchedSources.clear();
         }
-        if (begins && partition.whole() && partition.part() == Part.MEMBER) {
-            sources.add(number);
+        if (startsRingChange && partition.isComplete() && partition.role() == ReplicaRole.CURRENT) {
+            fetchedSources.add(index);
         }
-        if (partition.since() != before.since()) {
-            if (has(RegisterFault.STALE_RETURN) && !hasNewDisk) {
-                partition = Forgetful.since(partition, before);
+        if (partition.sinceEpoch() != before.sinceEpoch()) {
+            if (hasFault(RegisterFault.REJOIN_KEEPS_OLD_REGISTERS) && !hasNewDisk) {
+                partition = FaultyStates.keepingOldRegisters(partition, before);
             } else {
                 registers.clear();
             }
         }
-        if (has(RegisterFault.EARLY_FINISH) && now.has(number) && !now.isChanging()) {
-            partition = partition.completed();
+        if (hasFault(RegisterFault.RING_CHANGE_FINISHES_EARLY)
+                && newRing.contains(index)
+                && !newRing.isChanging()) {
+            partition = partition.asComplete();
         }
     }
 
-    private Part part(RegisterCluster.Ring ring) {
-        if (ring.lists().getFirst().contains(number)) {
-            return Part.MEMBER;
+    private ReplicaRole roleIn(RegisterCluster.Ring ring) {
+        if (ring.primariesByRing().getFirst().contains(index)) {
+            return ReplicaRole.CURRENT;
         }
-        return ring.has(number) ? Part.COMING : Part.NONE;
+        return ring.contains(index) ? ReplicaRole.INCOMING : ReplicaRole.NONE;
     }
 
-    private void learnAnew() {
-        isFresh = false;
-        asksSince = epoch;
-        sources.clear();
+    private void restartCatchUp() {
+        isCaughtUp = false;
+        catchUpEpoch = epoch;
+        fetchedSources.clear();
     }
 
     void crash() {
         isUp = false;
-        if (has(RegisterFault.FORGET_PROMISE)) {
-            registers.replaceAll((_, register) -> Forgetful.promised(register, register.ballot()));
+        if (hasFault(RegisterFault.RESTART_LOSES_PROMISES)) {
+            registers.replaceAll(
+                    (_, register) -> FaultyStates.withPromise(register, register.ballot()));
         }
-        Map<String, Register> old = snapshot;
-        if (has(RegisterFault.FORGET_VOTE) && old != null) {
+        Map<String, Register> oldRegisters = snapshot;
+        if (hasFault(RegisterFault.VOTE_NOT_SYNCED) && oldRegisters != null) {
             registers.clear();
-            registers.putAll(old);
+            registers.putAll(oldRegisters);
         }
     }
 
     void restart() {
         isUp = true;
-        beginLife();
-        if (has(RegisterFault.FORGET_EPOCH) && epoch > 1) {
+        resetVolatileState();
+        if (hasFault(RegisterFault.EPOCH_NOT_SYNCED) && epoch > 1) {
             epoch--;
-            partition = Forgetful.epochBefore(partition, part(cluster.ring(epoch)));
+            partition = FaultyStates.inPreviousEpoch(partition, roleIn(cluster.ring(epoch)));
         }
     }
 
-    private void beginLife() {
+    private void resetVolatileState() {
         promises = new VolatilePromises();
-        proposers = new NodeProposers(cluster, this, proposers.life() + 1, 0);
-        removals.clear();
+        proposers = new NodeProposers(cluster, this, proposers.runNumber() + 1, 0);
+        pendingPurges.clear();
     }
 
     void loseDisk() {
         isUp = true;
-        beginLife();
-        Map<String, Register> old = snapshot;
+        resetVolatileState();
+        Map<String, Register> oldRegisters = snapshot;
         registers.clear();
-        if (has(RegisterFault.ROLLBACK)) {
-            registers.putAll(old == null ? Map.of() : old);
+        if (hasFault(RegisterFault.ROLLBACK)) {
+            registers.putAll(oldRegisters == null ? Map.of() : oldRegisters);
             return;
         }
-        sources.clear();
-        isFresh = false;
-        boolean votes = has(RegisterFault.AMNESIAC_VOTES);
+        fetchedSources.clear();
+        isCaughtUp = false;
+        boolean votesImmediately = hasFault(RegisterFault.WIPED_REPLICA_VOTES);
         partition =
-                votes
-                        ? PartitionState.initial(epoch, partition.part())
-                        : Forgetful.unsure(partition);
-        isBlank = !votes && !has(RegisterFault.AMNESIAC_EPOCH);
+                votesImmediately
+                        ? PartitionState.initial(epoch, partition.role())
+                        : FaultyStates.asIncomplete(partition);
+        hasUnregisteredDisk = !votesImmediately && !hasFault(RegisterFault.WIPE_WITHOUT_NEW_EPOCH);
     }
 
-    void rot(String key) {
-        if (has(RegisterFault.ROT_ABSENT)) {
+    void corrupt(String key) {
+        if (hasFault(RegisterFault.CORRUPTION_COUNTS_AS_ABSENT)) {
             registers.remove(key);
             return;
         }
-        Register lost = Acceptor.damaged(partition, isSettled()).register();
-        if (lost != null) {
-            boolean forgets = has(RegisterFault.ROT_PROMISE);
-            registers.put(key, forgets ? Forgetful.promised(lost, partition.floor()) : lost);
+        Register corruptRegister =
+                Acceptor.forCorruptRegister(partition, isRingSettled()).register();
+        if (corruptRegister != null) {
+            boolean losesPromise = hasFault(RegisterFault.CORRUPTION_LOSES_PROMISE);
+            registers.put(
+                    key,
+                    losesPromise
+                            ? FaultyStates.withPromise(corruptRegister, partition.promiseFloor())
+                            : corruptRegister);
         }
     }
 
     /** Repairs another replica with what this one holds. */
-    void copy(int to, String key) {
+    void sendCopy(int to, String key) {
         Register register = registers.get(key);
         boolean isMember =
-                cluster.members(epoch).contains(number) || has(RegisterFault.DEPARTED_SOURCE);
+                cluster.members(epoch).contains(index) || hasFault(RegisterFault.DEPARTED_SOURCE);
         if (isUp
                 && register != null
                 && !register.ballot().equals(Ballot.NONE)
-                && !isBlank
+                && !hasUnregisteredDisk
                 && isMember) {
             AcceptorRequest copy = new AcceptorRequest.Copy(register.ballot(), register.state());
-            cluster.send(number, to, epoch, key, copy, null);
+            cluster.send(index, to, epoch, key, copy, null);
         }
     }
 
-    void collect(String key) {
+    void purgeTombstone(String key) {
         Register register = registers.get(key);
-        boolean mayRemove = isSettled() || has(RegisterFault.GC_IN_CHANGE);
+        boolean canPurge = isRingSettled() || hasFault(RegisterFault.PURGE_DURING_RING_CHANGE);
         if (!isUp
                 || register == null
                 || register.ballot().equals(Ballot.NONE)
                 || register.state().isPresent()
-                || !mayRemove
-                || !cluster.ring(epoch).lists().getFirst().contains(number)) {
+                || !canPurge
+                || !cluster.ring(epoch).primariesByRing().getFirst().contains(index)) {
             return;
         }
-        if (has(RegisterFault.GC_ALONE)) {
-            AcceptorReply _ = serve(key, new AcceptorRequest.Drop(register.ballot()));
+        if (hasFault(RegisterFault.PURGE_ON_ONE_REPLICA)) {
+            AcceptorReply _ = serve(key, new AcceptorRequest.PurgeTombstone(register.ballot()));
         } else {
-            proveRemoval(key, register);
+            sendPurgeChecks(key, register);
         }
     }
 
     /** Forgets a register that holds nothing but a promise. */
-    void empty(String key) {
+    void purgePromise(String key) {
         Register register = registers.get(key);
         if (register != null
                 && register.ballot().equals(Ballot.NONE)
-                && !lacks(register)
-                && partition.whole()) {
-            AcceptorReply _ = serve(key, new AcceptorRequest.Drop(Ballot.NONE));
+                && !isIncomplete(register)
+                && partition.isComplete()) {
+            AcceptorReply _ = serve(key, new AcceptorRequest.PurgeTombstone(Ballot.NONE));
         }
     }
 
-    private void proveRemoval(String key, Register register) {
-        removals.put(key, new Removal(register.ballot(), new TreeSet<>()));
-        for (int member : cluster.ring(epoch).lists().getFirst()) {
-            AcceptorRequest hold = new AcceptorRequest.Hold(register.ballot());
-            cluster.send(number, member, epoch, key, hold, null);
+    private void sendPurgeChecks(String key, Register register) {
+        pendingPurges.put(key, new PendingPurge(register.ballot(), new TreeSet<>()));
+        for (int member : cluster.ring(epoch).primariesByRing().getFirst()) {
+            AcceptorRequest purgeCheck = new AcceptorRequest.CheckTombstone(register.ballot());
+            cluster.send(index, member, epoch, key, purgeCheck, null);
         }
     }
 
-    private void holds(int from, String key, Ballot ballot, AcceptorReply answer) {
-        Removal removal = removals.get(key);
-        if (removal == null || !removal.ballot().equals(ballot)) {
+    private void onPurgeCheckReply(int from, String key, Ballot ballot, AcceptorReply reply) {
+        PendingPurge pendingPurge = pendingPurges.get(key);
+        if (pendingPurge == null || !pendingPurge.ballot().equals(ballot)) {
             return;
         }
-        if (answer instanceof AcceptorReply.Holds(boolean isSo) && isSo) {
-            removal.holders().add(from);
+        if (reply instanceof AcceptorReply.Confirmation(boolean isConfirmed) && isConfirmed) {
+            pendingPurge.holders().add(from);
         }
-        List<Integer> all = cluster.ring(epoch).lists().getFirst();
-        int wanted = has(RegisterFault.GC_MAJORITY) ? all.size() / 2 + 1 : all.size();
-        if (removal.holders().size() == wanted) {
-            removals.remove(key);
-            for (int member : all) {
-                cluster.send(number, member, epoch, key, new AcceptorRequest.Drop(ballot), null);
+        List<Integer> primaries = cluster.ring(epoch).primariesByRing().getFirst();
+        int required =
+                hasFault(RegisterFault.PURGE_WITH_MAJORITY)
+                        ? primaries.size() / 2 + 1
+                        : primaries.size();
+        if (pendingPurge.holders().size() == required) {
+            pendingPurges.remove(key);
+            for (int member : primaries) {
+                cluster.send(
+                        index,
+                        member,
+                        epoch,
+                        key,
+                        new AcceptorRequest.PurgeTombstone(ballot),
+                        null);
             }
         }
     }

@@ -1,9 +1,9 @@
 package coterie.replication.strong.register;
 
-import coterie.replication.strong.register.Letter.Kind;
-import coterie.replication.strong.register.Linearizability.Wanted;
+import coterie.replication.strong.register.EventWeights.ScheduleEvent;
+import coterie.replication.strong.register.Linearizability.ModelOperation;
 import coterie.replication.strong.register.RegisterFault.Profile;
-import coterie.replication.strong.register.Weights.Happening;
+import coterie.replication.strong.register.SimulatedMessage.Kind;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -22,54 +22,61 @@ import org.jspecify.annotations.Nullable;
  */
 final class RegisterSchedule {
 
-    static final Set<Kind> NOTHING = EnumSet.noneOf(Kind.class);
-    static final Set<Kind> FETCHING = EnumSet.of(Kind.FETCH, Kind.FETCHED);
-    static final Set<Kind> COLLECTING = EnumSet.of(Kind.HOLD, Kind.HOLDS, Kind.DROP);
-    static final Set<Kind> VOTING = EnumSet.of(Kind.PROMISE, Kind.ACCEPT, Kind.VOTED);
+    static final Set<Kind> NO_MESSAGES = EnumSet.noneOf(Kind.class);
+    static final Set<Kind> FETCH_MESSAGES = EnumSet.of(Kind.FETCH, Kind.FETCH_REPLY);
+    static final Set<Kind> PURGE_MESSAGES =
+            EnumSet.of(Kind.PURGE_CHECK, Kind.PURGE_CHECK_REPLY, Kind.PURGE);
+    static final Set<Kind> VOTE_MESSAGES = EnumSet.of(Kind.PROMISE, Kind.ACCEPT, Kind.VOTED);
 
     final SplittableRandom random;
-    final Weights weights;
+    final EventWeights weights;
     final RegisterCluster cluster;
     final List<Integer> proposers;
     private final Profile profile;
     private final List<String> keys;
-    private final List<Letter> onTime = new ArrayList<>();
-    private final List<Letter> late = new ArrayList<>();
-    private final double lateShare;
-    private final double lossShare;
-    private final double doubledShare;
-    private final double timeout;
-    private final int requests;
-    private long names;
+    private final List<SimulatedMessage> pendingMessages = new ArrayList<>();
+    private final List<SimulatedMessage> delayedMessages = new ArrayList<>();
+    private final double delayRate;
+    private final double lossRate;
+    private final double duplicationRate;
+    private final double inOrderRate;
+    private final int maxRequests;
+    private long lastRequestId;
 
-    RegisterSchedule(long seed, int copies, Profile profile, @Nullable RegisterFault fault) {
+    RegisterSchedule(long seed, int replicaCount, Profile profile, @Nullable RegisterFault fault) {
         random = new SplittableRandom(seed);
         this.profile = profile;
-        weights = new Weights(profile);
-        int spare = weights.has(Happening.BEGIN) ? 1 : 0;
-        boolean more = copies > 3 && chance(.5);
-        int nodes = copies + (spare > 0 ? spare + (more ? 1 : 0) : (chance(.5) ? 1 : 0));
-        int first = profile == Profile.SIZES ? random.nextInt(1, copies + 1) : copies;
+        weights = new EventWeights(profile);
+        int spareNodes = weights.has(ScheduleEvent.BEGIN_RING_CHANGE) ? 1 : 0;
+        boolean hasExtraNode = replicaCount > 3 && chance(.5);
+        int nodes =
+                replicaCount
+                        + (spareNodes > 0
+                                ? spareNodes + (hasExtraNode ? 1 : 0)
+                                : (chance(.5) ? 1 : 0));
+        int initialReplicas =
+                profile == Profile.RESIZE ? random.nextInt(1, replicaCount + 1) : replicaCount;
         keys = chance(.25) ? List.of("x", "y") : List.of("x");
         int[] rounds = IntStream.range(0, nodes).map(_ -> oneOf(0, 0, 8, 30)).toArray();
-        int[] jumps = IntStream.range(0, nodes).map(_ -> oneOf(1, 1, 6)).toArray();
-        cluster = new RegisterCluster(upTo(first), rounds, jumps, fault);
-        cluster.hasVolatilePromises = fault == null ? seed % 2 == 1 : fault.isOfVolatilePromises();
-        cluster.clients.drawTokens(seed);
-        proposers = shuffled(upTo(nodes)).subList(0, Math.min(nodes, oneOf(2, 2, 3, 4)));
-        lateShare = random.nextInt(3) == 0 ? .05 : chance(.5) ? .15 : .3;
-        doubledShare = chance(.5) ? .05 : 0;
-        lossShare = random.nextInt(3) == 0 ? 0 : chance(.5) ? .05 : .15;
-        timeout = random.nextInt(3) == 0 ? .3 : chance(.5) ? .6 : .9;
-        requests = oneOf(6, 9, 13) + (profile == Profile.BUSY ? 8 : 0);
+        int[] roundIncrements = IntStream.range(0, nodes).map(_ -> oneOf(1, 1, 6)).toArray();
+        cluster =
+                new RegisterCluster(indexesBelow(initialReplicas), rounds, roundIncrements, fault);
+        cluster.hasVolatilePromises = fault == null ? seed % 2 == 1 : fault.needsVolatilePromises();
+        cluster.clients.configureFencingTokens(seed);
+        proposers = shuffled(indexesBelow(nodes)).subList(0, Math.min(nodes, oneOf(2, 2, 3, 4)));
+        delayRate = random.nextInt(3) == 0 ? .05 : chance(.5) ? .15 : .3;
+        duplicationRate = chance(.5) ? .05 : 0;
+        lossRate = random.nextInt(3) == 0 ? 0 : chance(.5) ? .05 : .15;
+        inOrderRate = random.nextInt(3) == 0 ? .3 : chance(.5) ? .6 : .9;
+        maxRequests = oneOf(6, 9, 13) + (profile == Profile.BUSY ? 8 : 0);
     }
 
-    private static List<Integer> upTo(int end) {
+    private static List<Integer> indexesBelow(int end) {
         return IntStream.range(0, end).boxed().toList();
     }
 
-    boolean chance(double share) {
-        return random.nextDouble() < share;
+    boolean chance(double probability) {
+        return random.nextDouble() < probability;
     }
 
     int oneOf(int... choices) {
@@ -80,8 +87,8 @@ final class RegisterSchedule {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    <T> List<T> shuffled(List<T> list) {
-        List<T> result = new ArrayList<>(list);
+    <T> List<T> shuffled(List<T> items) {
+        List<T> result = new ArrayList<>(items);
         for (int i = result.size() - 1; i > 0; i--) {
             Collections.swap(result, i, random.nextInt(i + 1));
         }
@@ -92,307 +99,346 @@ final class RegisterSchedule {
     List<String> run() {
         int steps = oneOf(60, 120, 220);
         for (int i = 0; i < steps; i++) {
-            happen(weights.choose(random));
+            apply(weights.choose(random));
         }
-        comeToAnEnd();
+        finish();
         return keys.stream()
-                .filter(key -> !Linearizability.holds(cluster.clients.history(key)))
+                .filter(key -> !Linearizability.isLinearizable(cluster.clients.history(key)))
                 .toList();
     }
 
-    private void happen(Happening happening) {
+    private void apply(ScheduleEvent event) {
         int node = random.nextInt(cluster.nodes.size());
         String key = oneOf(keys);
-        switch (happening) {
-            case LETTER -> deliverOne();
+        switch (event) {
+            case DELIVER_MESSAGE -> deliverOne();
             case REQUEST -> {
-                if (names < requests) {
-                    Ask ask = newAsk(false);
-                    does(() -> cluster.ask(ask.name(), ask.at(), ask.key(), ask.wanted()));
+                if (lastRequestId < maxRequests) {
+                    PlannedRequest request = randomRequest(false);
+                    tryAndRouteMessages(() ->
+                            cluster.submit(
+                                    request.id(),
+                                    request.nodeIndex(),
+                                    request.key(),
+                                    request.operation()));
                 }
             }
-            case REQUEST_AT_ONCE -> {
-                if (names < requests) {
-                    atOnce(newAsk(false), among());
+            case IMMEDIATE_REQUEST -> {
+                if (lastRequestId < maxRequests) {
+                    runImmediately(randomRequest(false), randomQuorum());
                 }
             }
-            case REQUEST_BY_HALF -> {
-                if (names < requests) {
-                    new RegisterNemesis(this).strike();
+            case INTERRUPTED_REQUEST -> {
+                if (lastRequestId < maxRequests) {
+                    new LostPromiseScenario(this).run();
                 }
             }
-            case TIME_OUT -> does(() -> cluster.nodes.get(oneOf(proposers)).proposers.timeOut(key));
-            case SLOW_READ -> does(() -> cluster.nodes.get(node).proposers.settleOldest());
-            case COPY ->
-                    run(
+            case ROUND_TIMEOUT ->
+                    tryAndRouteMessages(
+                            () -> cluster.nodes.get(oneOf(proposers)).proposers.timeOutRound(key));
+            case READ_TIMEOUT ->
+                    tryAndRouteMessages(
+                            () -> cluster.nodes.get(node).proposers.timeOutOldestRead());
+            case SEND_COPY ->
+                    runAndRouteMessages(
                             () ->
                                     cluster.nodes
                                             .get(node)
-                                            .copy(random.nextInt(cluster.nodes.size()), key),
-                            NOTHING);
+                                            .sendCopy(random.nextInt(cluster.nodes.size()), key),
+                            NO_MESSAGES);
             case CRASH -> {
-                long down = cluster.nodes.stream().filter(one -> !one.isUp).count();
-                int copies = cluster.ring(1).lists().getFirst().size();
-                if (down < copies - copies / 2 - 1) {
-                    does(() -> cluster.crash(node));
+                long down = cluster.nodes.stream().filter(candidate -> !candidate.isUp).count();
+                int replicaCount = cluster.ring(1).primariesByRing().getFirst().size();
+                if (down < replicaCount - replicaCount / 2 - 1) {
+                    tryAndRouteMessages(() -> cluster.crash(node));
                 }
             }
-            case RESTART -> run(() -> cluster.restart(node), NOTHING);
+            case RESTART -> runAndRouteMessages(() -> cluster.restart(node), NO_MESSAGES);
             case SNAPSHOT ->
                     cluster.nodes.get(node).snapshot =
                             new TreeMap<>(cluster.nodes.get(node).registers);
-            case BEGIN -> {
-                List<Integer> list = otherList();
-                if (does(() -> cluster.begin(list)) && chance(.5)) {
+            case BEGIN_RING_CHANGE -> {
+                List<Integer> primaries = randomNextPrimaries();
+                if (tryAndRouteMessages(() -> cluster.beginRingChange(primaries)) && chance(.5)) {
                     changeRing();
                 }
             }
-            case STEP -> does(cluster::step);
-            case CANCEL -> does(cluster::cancel);
-            case LEARN -> does(() -> cluster.learn(node));
+            case ADVANCE_RING_CHANGE -> tryAndRouteMessages(cluster::advanceRingChange);
+            case CANCEL_RING_CHANGE -> tryAndRouteMessages(cluster::cancelRingChange);
+            case ADVANCE_EPOCH -> tryAndRouteMessages(() -> cluster.advanceEpoch(node));
             case FETCH -> fetchOnce();
-            case LOSE_DISK -> does(() -> cluster.loseDisk(node));
-            case RENEW_DISK ->
-                    run(() -> upTo(cluster.nodes.size()).forEach(cluster::renewDisk), NOTHING);
-            case ROT -> run(() -> cluster.rot(node, key), NOTHING);
-            case COLLECT ->
-                    run(
-                            () -> cluster.nodes.get(node).collect(key),
-                            chance(.6) ? COLLECTING : NOTHING);
-            case EMPTY -> run(() -> cluster.nodes.get(node).empty(key), NOTHING);
+            case LOSE_DISK -> tryAndRouteMessages(() -> cluster.loseDisk(node));
+            case REGISTER_NEW_DISK ->
+                    runAndRouteMessages(
+                            () ->
+                                    indexesBelow(cluster.nodes.size())
+                                            .forEach(cluster::registerNewDisk),
+                            NO_MESSAGES);
+            case CORRUPT -> runAndRouteMessages(() -> cluster.corrupt(node, key), NO_MESSAGES);
+            case PURGE_TOMBSTONE ->
+                    runAndRouteMessages(
+                            () -> cluster.nodes.get(node).purgeTombstone(key),
+                            chance(.6) ? PURGE_MESSAGES : NO_MESSAGES);
+            case PURGE_PROMISE ->
+                    runAndRouteMessages(
+                            () -> cluster.nodes.get(node).purgePromise(key), NO_MESSAGES);
         }
     }
 
     private void deliverOne() {
-        if (!late.isEmpty() && chance(.04)) {
-            Letter letter = late.remove(random.nextInt(late.size()));
-            deliver(letter, NOTHING);
-        } else if (!onTime.isEmpty()) {
-            int which = chance(timeout) ? 0 : random.nextInt(onTime.size());
-            Letter letter = onTime.remove(which);
-            if (chance(doubledShare)) {
-                late.add(letter);
+        if (!delayedMessages.isEmpty() && chance(.04)) {
+            SimulatedMessage message =
+                    delayedMessages.remove(random.nextInt(delayedMessages.size()));
+            deliver(message, NO_MESSAGES);
+        } else if (!pendingMessages.isEmpty()) {
+            int index = chance(inOrderRate) ? 0 : random.nextInt(pendingMessages.size());
+            SimulatedMessage message = pendingMessages.remove(index);
+            if (chance(duplicationRate)) {
+                delayedMessages.add(message);
             }
-            deliver(letter, NOTHING);
+            deliver(message, NO_MESSAGES);
         }
     }
 
     /** Delivers a letter, and at once the answers of some kinds. */
-    void deliver(Letter letter, Set<Kind> atOnce) {
-        run(() -> cluster.deliver(letter), atOnce);
+    void deliver(SimulatedMessage message, Set<Kind> immediateKinds) {
+        runAndRouteMessages(() -> cluster.deliver(message), immediateKinds);
     }
 
-    void run(Runnable action, Set<Kind> atOnce) {
+    void runAndRouteMessages(Runnable action, Set<Kind> immediateKinds) {
         action.run();
-        collect(lateShare, atOnce);
+        routeOutgoing(delayRate, immediateKinds);
     }
 
-    boolean does(BooleanSupplier action) {
-        boolean done = action.getAsBoolean();
-        collect(lateShare, NOTHING);
-        return done;
+    boolean tryAndRouteMessages(BooleanSupplier action) {
+        boolean succeeded = action.getAsBoolean();
+        routeOutgoing(delayRate, NO_MESSAGES);
+        return succeeded;
     }
 
-    private void collect(double slow, Set<Kind> atOnce) {
-        for (Letter letter : cluster.outgoing()) {
-            if (atOnce.contains(letter.kind())) {
-                deliver(letter, atOnce);
-            } else if (!chance(lossShare)) {
-                (chance(slow) ? late : onTime).add(letter);
+    private void routeOutgoing(double delayProbability, Set<Kind> immediateKinds) {
+        for (SimulatedMessage message : cluster.takeOutgoing()) {
+            if (immediateKinds.contains(message.kind())) {
+                deliver(message, immediateKinds);
+            } else if (!chance(lossRate)) {
+                (chance(delayProbability) ? delayedMessages : pendingMessages).add(message);
             }
         }
     }
 
     /** The letters that are on their way, of one kind and one sender. */
-    List<Letter> inProgress(Kind kind, int from) {
-        List<Letter> found = new ArrayList<>();
-        for (List<Letter> letters : List.of(onTime, late)) {
-            letters.stream()
-                    .filter(one -> one.kind() == kind && one.from() == from)
+    List<SimulatedMessage> inFlight(Kind kind, int from) {
+        List<SimulatedMessage> found = new ArrayList<>();
+        for (List<SimulatedMessage> messages : List.of(pendingMessages, delayedMessages)) {
+            messages.stream()
+                    .filter(message -> message.kind() == kind && message.from() == from)
                     .forEach(found::add);
         }
         return found;
     }
 
     /** A request that somebody is about to make. */
-    record Ask(long name, int at, String key, Wanted wanted) {
-        Ask by(int node) {
-            return new Ask(name, node, key, wanted);
+    record PlannedRequest(long id, int nodeIndex, String key, ModelOperation operation) {
+        PlannedRequest onNode(int node) {
+            return new PlannedRequest(id, node, key, operation);
         }
     }
 
-    long newName() {
-        return ++names;
+    long nextRequestId() {
+        return ++lastRequestId;
     }
 
-    Ask newAsk(boolean isRead) {
-        long name = newName();
+    PlannedRequest randomRequest(boolean isRead) {
+        long id = nextRequestId();
         String key = oneOf(keys);
-        int at = oneOf(proposers);
+        int nodeIndex = oneOf(proposers);
         if (isRead || chance(profile == Profile.READS ? .7 : .3)) {
-            return new Ask(name, at, key, Wanted.Read.READ);
+            return new PlannedRequest(id, nodeIndex, key, ModelOperation.Read.READ);
         }
-        boolean deletes = weights.has(Happening.COLLECT);
+        boolean favoursDeletes = weights.has(ScheduleEvent.PURGE_TOMBSTONE);
         int choice = random.nextInt(7);
-        Wanted wanted =
+        ModelOperation operation =
                 switch (choice) {
-                    case 0 -> Wanted.Put.PUT;
-                    case 1 -> Wanted.Delete.DELETE;
-                    case 2 -> Wanted.PutIfAbsent.PUT_IF_ABSENT;
-                    case 3 -> deletes ? Wanted.PutIfAbsent.PUT_IF_ABSENT : Wanted.Put.PUT;
-                    case 4 -> deletes ? Wanted.Delete.DELETE : unchanged(key);
-                    default -> unchanged(key);
+                    case 0 -> ModelOperation.Put.PUT;
+                    case 1 -> ModelOperation.Delete.DELETE;
+                    case 2 -> ModelOperation.PutIfAbsent.PUT_IF_ABSENT;
+                    case 3 ->
+                            favoursDeletes
+                                    ? ModelOperation.PutIfAbsent.PUT_IF_ABSENT
+                                    : ModelOperation.Put.PUT;
+                    case 4 -> favoursDeletes ? ModelOperation.Delete.DELETE : conditionalPut(key);
+                    default -> conditionalPut(key);
                 };
-        return new Ask(name, at, key, wanted);
+        return new PlannedRequest(id, nodeIndex, key, operation);
     }
 
-    private Wanted unchanged(String key) {
-        List<Long> known =
+    private ModelOperation conditionalPut(String key) {
+        List<Long> writeIds =
                 cluster.clients.history(key).stream()
-                        .filter(one -> one.write() != 0 && !(one.wanted() instanceof Wanted.Delete))
-                        .map(Linearizability.Request::write)
+                        .filter(request ->
+                                request.writeId() != 0
+                                        && !(request.operation() instanceof ModelOperation.Delete))
+                        .map(Linearizability.Request::writeId)
                         .toList();
-        if (known.isEmpty()) {
-            return Wanted.PutIfAbsent.PUT_IF_ABSENT;
+        if (writeIds.isEmpty()) {
+            return ModelOperation.PutIfAbsent.PUT_IF_ABSENT;
         }
-        return new Wanted.PutIfUnchanged(chance(.6) ? known.getLast() : oneOf(known));
+        return new ModelOperation.PutIfUnchanged(chance(.6) ? writeIds.getLast() : oneOf(writeIds));
     }
 
     /** A request whose condition holds at the moment, as far as one can see. */
-    Wanted wantedNow(String key) {
-        Long latest = cluster.latestWrite(key);
+    ModelOperation putOnLatestValue(String key) {
+        Long latest = cluster.latestWriteId(key);
         return latest == null
-                ? Wanted.PutIfAbsent.PUT_IF_ABSENT
-                : new Wanted.PutIfUnchanged(latest);
+                ? ModelOperation.PutIfAbsent.PUT_IF_ABSENT
+                : new ModelOperation.PutIfUnchanged(latest);
     }
 
-    void atOnce(Ask ask, Set<Integer> among) {
-        does(() -> cluster.askAmong(ask.name(), ask.at(), ask.key(), ask.wanted(), among, false));
+    void runImmediately(PlannedRequest request, Set<Integer> participants) {
+        tryAndRouteMessages(() ->
+                cluster.runRequest(
+                        request.id(),
+                        request.nodeIndex(),
+                        request.key(),
+                        request.operation(),
+                        participants,
+                        false));
     }
 
-    boolean byHalf(Ask ask, Set<Integer> among) {
-        boolean done = cluster.askAmong(ask.name(), ask.at(), ask.key(), ask.wanted(), among, true);
-        collect(.7, NOTHING);
-        return done;
+    boolean runPhase1(PlannedRequest request, Set<Integer> participants) {
+        boolean succeeded =
+                cluster.runRequest(
+                        request.id(),
+                        request.nodeIndex(),
+                        request.key(),
+                        request.operation(),
+                        participants,
+                        true);
+        routeOutgoing(.7, NO_MESSAGES);
+        return succeeded;
     }
 
     /** Just enough of each list in force, or one more. */
-    Set<Integer> among() {
-        Set<Integer> some = new TreeSet<>();
-        for (List<Integer> list : cluster.latest().lists()) {
-            int wanted = list.size() / 2 + 1 + (chance(.3) ? 1 : 0);
-            some.addAll(shuffled(list).subList(0, Math.min(list.size(), wanted)));
+    Set<Integer> randomQuorum() {
+        Set<Integer> quorum = new TreeSet<>();
+        for (List<Integer> primaries : cluster.latestRing().primariesByRing()) {
+            int count = primaries.size() / 2 + 1 + (chance(.3) ? 1 : 0);
+            quorum.addAll(shuffled(primaries).subList(0, Math.min(primaries.size(), count)));
         }
-        return some;
+        return quorum;
     }
 
-    List<Integer> otherList() {
-        List<Integer> list = new ArrayList<>(cluster.latest().lists().getFirst());
-        List<Integer> out =
+    List<Integer> randomNextPrimaries() {
+        List<Integer> primaries =
+                new ArrayList<>(cluster.latestRing().primariesByRing().getFirst());
+        List<Integer> nonPrimaries =
                 new ArrayList<>(
                         shuffled(
-                                upTo(cluster.nodes.size()).stream()
-                                        .filter(node -> !list.contains(node))
+                                indexesBelow(cluster.nodes.size()).stream()
+                                        .filter(node -> !primaries.contains(node))
                                         .toList()));
-        if (profile == Profile.SIZES) {
-            int by = oneOf(1, 1, 2);
-            if (list.size() > by && (out.isEmpty() || chance(.5))) {
-                for (int i = 0; i < by; i++) {
-                    Integer left = oneOf(list);
-                    list.removeIf(left::equals);
+        if (profile == Profile.RESIZE) {
+            int count = oneOf(1, 1, 2);
+            if (primaries.size() > count && (nonPrimaries.isEmpty() || chance(.5))) {
+                for (int i = 0; i < count; i++) {
+                    Integer leaving = oneOf(primaries);
+                    primaries.removeIf(leaving::equals);
                 }
             } else {
-                list.addAll(out.subList(0, Math.min(by, out.size())));
+                primaries.addAll(nonPrimaries.subList(0, Math.min(count, nonPrimaries.size())));
             }
         } else {
-            int by = 1 + (chance(.3) ? 1 : 0);
-            for (int node : out.subList(0, Math.min(by, out.size()))) {
-                list.set(random.nextInt(list.size()), node);
+            int count = 1 + (chance(.3) ? 1 : 0);
+            for (int node : nonPrimaries.subList(0, Math.min(count, nonPrimaries.size()))) {
+                primaries.set(random.nextInt(primaries.size()), node);
             }
         }
-        return list.stream().distinct().sorted().toList();
+        return primaries.stream().distinct().sorted().toList();
     }
 
     private void fetchOnce() {
-        List<RegisterNode> lacking =
-                cluster.nodes.stream().filter(RegisterNode::hasToLearn).toList();
-        if (!lacking.isEmpty()) {
-            RegisterNode node = oneOf(lacking);
-            int from = oneOf(cluster.ring(node.epoch).lists().getFirst());
-            run(() -> cluster.fetch(node.number, from), chance(.6) ? FETCHING : NOTHING);
+        List<RegisterNode> catchingUp =
+                cluster.nodes.stream().filter(RegisterNode::needsCatchUp).toList();
+        if (!catchingUp.isEmpty()) {
+            RegisterNode node = oneOf(catchingUp);
+            int from = oneOf(cluster.ring(node.epoch).primariesByRing().getFirst());
+            runAndRouteMessages(
+                    () -> cluster.fetch(node.index, from),
+                    chance(.6) ? FETCH_MESSAGES : NO_MESSAGES);
         }
     }
 
     void fetchAll(int node) {
-        for (int from : shuffled(cluster.latest().lists().getFirst())) {
-            run(() -> cluster.fetch(node, from), FETCHING);
-            if (!cluster.nodes.get(node).hasToLearn()) {
+        for (int from : shuffled(cluster.latestRing().primariesByRing().getFirst())) {
+            runAndRouteMessages(() -> cluster.fetch(node, from), FETCH_MESSAGES);
+            if (!cluster.nodes.get(node).needsCatchUp()) {
                 return;
             }
         }
     }
 
-    void learnAll(int node) {
-        while (does(() -> cluster.learn(node))) {
+    void advanceToLatestEpoch(int node) {
+        while (tryAndRouteMessages(() -> cluster.advanceEpoch(node))) {
             // One epoch after the other.
         }
     }
 
     /** A whole change of the ring in one go, or most of it. */
     void changeRing() {
-        List<Integer> next = cluster.latest().lists().getLast();
-        int left = chance(.5) && next.size() > 2 ? 1 : 0;
-        for (int node : shuffled(next).subList(left, next.size())) {
-            learnAll(node);
+        List<Integer> next = cluster.latestRing().primariesByRing().getLast();
+        int skippedNodes = chance(.5) && next.size() > 2 ? 1 : 0;
+        for (int node : shuffled(next).subList(skippedNodes, next.size())) {
+            advanceToLatestEpoch(node);
             fetchAll(node);
         }
-        if (weights.has(Happening.CRASH) && chance(.5)) {
-            crashOneBehind();
+        if (weights.has(ScheduleEvent.CRASH) && chance(.5)) {
+            restartOldPrimaryAndSendStaleRequest();
         }
-        if (does(cluster::step) && chance(.8)) {
-            does(cluster::step);
+        if (tryAndRouteMessages(cluster::advanceRingChange) && chance(.8)) {
+            tryAndRouteMessages(cluster::advanceRingChange);
             for (int node = 0; node < cluster.nodes.size(); node++) {
                 if (chance(.5)) {
-                    learnAll(node);
+                    advanceToLatestEpoch(node);
                 }
             }
         }
     }
 
     /** One of the old list crashes, and is asked by who is behind. */
-    private void crashOneBehind() {
-        List<Integer> old = cluster.latest().lists().getFirst();
-        int crashed = oneOf(old);
-        does(() -> cluster.crash(crashed));
-        run(() -> cluster.restart(crashed), NOTHING);
-        List<Integer> behind =
-                old.stream()
-                        .sorted((one, other) ->
+    private void restartOldPrimaryAndSendStaleRequest() {
+        List<Integer> oldPrimaries = cluster.latestRing().primariesByRing().getFirst();
+        int crashed = oneOf(oldPrimaries);
+        tryAndRouteMessages(() -> cluster.crash(crashed));
+        runAndRouteMessages(() -> cluster.restart(crashed), NO_MESSAGES);
+        List<Integer> byEpoch =
+                oldPrimaries.stream()
+                        .sorted((first, second) ->
                                 Integer.compare(
-                                        cluster.nodes.get(one).epoch,
-                                        cluster.nodes.get(other).epoch))
+                                        cluster.nodes.get(first).epoch,
+                                        cluster.nodes.get(second).epoch))
                         .toList();
-        Set<Integer> among = new TreeSet<>(behind.subList(0, behind.size() / 2));
-        among.add(crashed);
-        atOnce(newAsk(false).by(behind.getFirst()), among);
+        Set<Integer> participants = new TreeSet<>(byEpoch.subList(0, byEpoch.size() / 2));
+        participants.add(crashed);
+        runImmediately(randomRequest(false).onNode(byEpoch.getFirst()), participants);
     }
 
     /** All come back, and reads by various majorities, between them what was late. */
-    private void comeToAnEnd() {
+    private void finish() {
         for (int node = 0; node < cluster.nodes.size(); node++) {
-            int each = node;
-            run(() -> cluster.restart(each), NOTHING);
-            run(() -> cluster.renewDisk(each), NOTHING);
+            int index = node;
+            runAndRouteMessages(() -> cluster.restart(index), NO_MESSAGES);
+            runAndRouteMessages(() -> cluster.registerNewDisk(index), NO_MESSAGES);
         }
         for (int i = 0; i < 5; i++) {
-            int letters = oneOf(0, 0, 2, 6);
-            for (int j = 0; j < letters; j++) {
-                List<Letter> rest = late.isEmpty() ? onTime : late;
-                if (!rest.isEmpty()) {
-                    deliver(rest.remove(random.nextInt(rest.size())), NOTHING);
+            int messageCount = oneOf(0, 0, 2, 6);
+            for (int j = 0; j < messageCount; j++) {
+                List<SimulatedMessage> queue =
+                        delayedMessages.isEmpty() ? pendingMessages : delayedMessages;
+                if (!queue.isEmpty()) {
+                    deliver(queue.remove(random.nextInt(queue.size())), NO_MESSAGES);
                 }
             }
-            atOnce(newAsk(chance(.7)), among());
+            runImmediately(randomRequest(chance(.7)), randomQuorum());
         }
     }
 }

@@ -2,7 +2,7 @@ package coterie.replication.strong.register;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.strong.register.Linearizability.Wanted;
+import coterie.replication.strong.register.Linearizability.ModelOperation;
 import coterie.replication.strong.register.RegisterFault.Profile;
 import coterie.replication.testkit.Seeds;
 import java.util.List;
@@ -20,55 +20,55 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 class RegisterSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(0, 49);
-    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(999);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(999);
     private static final int MANY_SEEDS = 8_000;
 
     /** As many seeds find each of the mistakes. */
     private static final int MAX_SEEDS = 200_000;
 
-    private static void run(Profile profile, Seeds seeds) {
-        long answered = 0;
-        for (int copies : new int[] {3, 5}) {
+    private static void assertLinearizable(Profile profile, Seeds seeds) {
+        long responses = 0;
+        for (int replicaCount : new int[] {3, 5}) {
             for (long seed : seeds) {
-                RegisterSchedule schedule = new RegisterSchedule(seed, copies, profile, null);
+                RegisterSchedule schedule = new RegisterSchedule(seed, replicaCount, profile, null);
                 assertThat(schedule.run())
-                        .as("seed %d of %s with %d copies", seed, profile, copies)
+                        .as("seed %d of %s with %d copies", seed, profile, replicaCount)
                         .isEmpty();
-                answered += schedule.cluster.clients.answered();
+                responses += schedule.cluster.clients.responseCount();
             }
         }
-        assertThat(answered).as("requests that were answered").isGreaterThan(8 * seeds.count());
+        assertThat(responses).as("requests that were answered").isGreaterThan(8 * seeds.count());
     }
 
     @ParameterizedTest
     @EnumSource(Profile.class)
-    void everyHistoryIsExplainedByAnOrder(Profile profile) {
-        run(profile, SEEDS);
+    void historiesAreLinearizable(Profile profile) {
+        assertLinearizable(profile, SEEDS);
     }
 
     @Tag("ci")
     @ParameterizedTest
     @EnumSource(Profile.class)
-    void everyHistoryOfTheRemainingSeedsIsExplainedByAnOrder(Profile profile) {
-        run(profile, CI_SEEDS);
+    void historiesAreLinearizableForCiSeeds(Profile profile) {
+        assertLinearizable(profile, CI_SEEDS);
     }
 
     @Tag("long")
     @Tag("strong-keys")
     @ParameterizedTest
     @EnumSource(Profile.class)
-    void everyHistoryIsExplainedByAnOrderForLong(Profile profile) {
-        run(profile, Seeds.ofLongRun(MANY_SEEDS));
+    void historiesAreLinearizableForManySeeds(Profile profile) {
+        assertLinearizable(profile, Seeds.fromPropertyOrFirst(MANY_SEEDS));
     }
 
-    private static boolean isFound(RegisterFault fault, long seed) {
+    private static boolean isDetected(RegisterFault fault, long seed) {
         return !new RegisterSchedule(seed, 3, fault.profile(), fault).run().isEmpty();
     }
 
     @ParameterizedTest
     @EnumSource(value = RegisterFault.class, names = "DEPARTED_SOURCE", mode = Mode.EXCLUDE)
-    void everyMistakeIsFound(RegisterFault fault) {
-        assertThat(isFound(fault, fault.seed()))
+    void everyInjectedFaultIsDetected(RegisterFault fault) {
+        assertThat(isDetected(fault, fault.seed()))
                 .as("%s; after a change of the schedules its seed is another one", fault)
                 .isTrue();
     }
@@ -77,8 +77,11 @@ class RegisterSimulationTest {
     @Tag("strong-keys")
     @ParameterizedTest
     @EnumSource(value = RegisterFault.class, names = "DEPARTED_SOURCE", mode = Mode.EXCLUDE)
-    void everyMistakeIsFoundBySomeSeed(RegisterFault fault) {
-        assertThat(LongStream.range(0, MAX_SEEDS).filter(seed -> isFound(fault, seed)).findFirst())
+    void recordedSeedIsTheFirstThatDetectsEachFault(RegisterFault fault) {
+        assertThat(
+                        LongStream.range(0, MAX_SEEDS)
+                                .filter(seed -> isDetected(fault, seed))
+                                .findFirst())
                 .as("the first seed that finds that %s is not %d", fault, fault.seed())
                 .hasValue(fault.seed());
     }
@@ -87,74 +90,75 @@ class RegisterSimulationTest {
      * A has left with the value, which is deleted then, and its tombstone forgotten. A newcomer
      * that took a copy from A would bring the value back. No random schedule is known to do this.
      */
-    private static boolean bringsADeletedValueBack(@Nullable RegisterFault fault) {
+    private static boolean resurrectsDeletedValue(@Nullable RegisterFault fault) {
         RegisterCluster cluster =
                 new RegisterCluster(List.of(0, 1, 2), new int[5], new int[] {1, 1, 1, 1, 1}, fault);
-        Hand hand = new Hand(cluster);
-        hand.ask(1, 4, Wanted.PutIfAbsent.PUT_IF_ABSENT, Set.of(0, 1, 2));
-        hand.change(List.of(1, 2, 3), Map.of(3, List.of(1, 2), 1, List.of(2)));
-        hand.ask(2, 1, Wanted.Delete.DELETE, Set.of(1, 2, 3));
-        hand.deliverAll(() -> cluster.nodes.get(1).collect("x"));
-        cluster.begin(List.of(1, 2, 4));
-        hand.learn();
-        hand.deliverAll(() -> cluster.nodes.get(0).copy(4, "x"));
-        hand.ask(3, 3, Wanted.Read.READ, Set.of(1, 3, 4));
-        assertThat(cluster.clients.isAnswered(3)).isTrue();
-        return !Linearizability.holds(cluster.clients.history("x"));
+        ManualSchedule schedule = new ManualSchedule(cluster);
+        schedule.runRequest(1, 4, ModelOperation.PutIfAbsent.PUT_IF_ABSENT, Set.of(0, 1, 2));
+        schedule.changeRing(List.of(1, 2, 3), Map.of(3, List.of(1, 2), 1, List.of(2)));
+        schedule.runRequest(2, 1, ModelOperation.Delete.DELETE, Set.of(1, 2, 3));
+        schedule.deliverAll(() -> cluster.nodes.get(1).purgeTombstone("x"));
+        cluster.beginRingChange(List.of(1, 2, 4));
+        schedule.advanceAllEpochs();
+        schedule.deliverAll(() -> cluster.nodes.get(0).sendCopy(4, "x"));
+        schedule.runRequest(3, 3, ModelOperation.Read.READ, Set.of(1, 3, 4));
+        assertThat(cluster.clients.hasResponse(3)).isTrue();
+        return !Linearizability.isLinearizable(cluster.clients.history("x"));
     }
 
     @Test
-    void aReplicaThatHasLeftSendsNoCopies() {
-        assertThat(bringsADeletedValueBack(RegisterFault.DEPARTED_SOURCE)).isTrue();
-        assertThat(bringsADeletedValueBack(null)).isFalse();
+    void copyFromAFormerReplicaWouldResurrectADeletedValue() {
+        assertThat(resurrectsDeletedValue(RegisterFault.DEPARTED_SOURCE)).isTrue();
+        assertThat(resurrectsDeletedValue(null)).isFalse();
     }
 
     /** Plays a schedule step by step. */
-    private record Hand(RegisterCluster cluster) {
+    private record ManualSchedule(RegisterCluster cluster) {
 
-        void ask(long name, int at, Wanted wanted, Set<Integer> among) {
-            cluster.askAmong(name, at, "x", wanted, among, false);
-            cluster.outgoing();
+        void runRequest(
+                long id, int nodeIndex, ModelOperation operation, Set<Integer> participants) {
+            cluster.runRequest(id, nodeIndex, "x", operation, participants, false);
+            cluster.takeOutgoing();
         }
 
         void deliverAll(Runnable action) {
             action.run();
-            for (List<Letter> letters = cluster.outgoing();
-                    !letters.isEmpty();
-                    letters = cluster.outgoing()) {
-                letters.forEach(cluster::deliver);
+            for (List<SimulatedMessage> messages = cluster.takeOutgoing();
+                    !messages.isEmpty();
+                    messages = cluster.takeOutgoing()) {
+                messages.forEach(cluster::deliver);
             }
         }
 
-        void learn() {
+        void advanceAllEpochs() {
             for (int node = 0; node < cluster.nodes.size(); node++) {
-                while (cluster.learn(node)) {
-                    cluster.outgoing();
+                while (cluster.advanceEpoch(node)) {
+                    cluster.takeOutgoing();
                 }
             }
         }
 
-        void change(List<Integer> next, Map<Integer, List<Integer>> sources) {
-            cluster.begin(next);
-            learn();
-            sources.forEach((node, all) ->
-                    all.forEach(from -> deliverAll(() -> cluster.fetch(node, from))));
+        void changeRing(List<Integer> next, Map<Integer, List<Integer>> sources) {
+            cluster.beginRingChange(next);
+            advanceAllEpochs();
+            sources.forEach((node, nodeSources) ->
+                    nodeSources.forEach(from -> deliverAll(() -> cluster.fetch(node, from))));
             for (int i = 0; i < 2; i++) {
-                assertThat(cluster.step()).isTrue();
-                learn();
+                assertThat(cluster.advanceRingChange()).isTrue();
+                advanceAllEpochs();
             }
         }
     }
 
     @Test
-    void theSameSeedMakesTheSameSchedule() {
-        RegisterSchedule one = new RegisterSchedule(7, 3, Profile.MESS, null);
-        RegisterSchedule other = new RegisterSchedule(7, 3, Profile.MESS, null);
-        one.run();
-        other.run();
+    void sameSeedProducesTheSameHistory() {
+        RegisterSchedule first = new RegisterSchedule(7, 3, Profile.ALL_FAILURES, null);
+        RegisterSchedule second = new RegisterSchedule(7, 3, Profile.ALL_FAILURES, null);
+        first.run();
+        second.run();
 
-        assertThat(one.cluster.clients.history("x"))
-                .isEqualTo(other.cluster.clients.history("x"))
+        assertThat(first.cluster.clients.history("x"))
+                .isEqualTo(second.cluster.clients.history("x"))
                 .isNotEmpty();
     }
 }

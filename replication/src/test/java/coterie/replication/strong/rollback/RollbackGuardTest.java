@@ -21,23 +21,23 @@ import org.junit.jupiter.api.Test;
 class RollbackGuardTest {
 
     private static final NodeId PEER = new NodeId("n2");
-    private static final long SELF = 99;
+    private static final long LOCAL_RUN_ID = 99;
 
-    private final List<Message> said = new ArrayList<>();
-    private final List<Runnable> unsaved = new ArrayList<>();
-    private final List<Runnable> unforgotten = new ArrayList<>();
+    private final List<Message> sentMessages = new ArrayList<>();
+    private final List<Runnable> pendingSaves = new ArrayList<>();
+    private final List<Runnable> pendingDataLossCallbacks = new ArrayList<>();
     private final VirtualTime time = new VirtualTime();
     private byte[] disk = {};
 
-    private final class World implements RollbackPort {
+    private final class FakePort implements RollbackPort {
 
         @Override
-        public List<NodeId> others() {
+        public List<NodeId> otherMembers() {
             return List.of(PEER);
         }
 
         @Override
-        public boolean isGivenUp(NodeId member) {
+        public boolean isRemoved(NodeId member) {
             return false;
         }
 
@@ -55,190 +55,200 @@ class RollbackGuardTest {
         public void keepIncarnations() {}
 
         @Override
-        public void forgot(Runnable durable) {
-            unforgotten.add(durable);
+        public void onDataLossDetected(Runnable onDurable) {
+            pendingDataLossCallbacks.add(onDurable);
         }
     }
 
-    private RollbackGuard started(RunHistory found) {
+    private RollbackGuard startGuard(RunHistory history) {
         FakeEnvironment environment =
                 new FakeEnvironment(
-                        time, new SplittableRandom(1), (_, message) -> said.add(message));
-        RollbackInputs memory =
+                        time, new SplittableRandom(1), (_, message) -> sentMessages.add(message));
+        RollbackInputs inputs =
                 new RollbackInputs(
-                        SELF,
-                        found,
+                        LOCAL_RUN_ID,
+                        history,
                         1,
-                        (state, durable) ->
-                                unsaved.add(() -> {
+                        (state, onDurable) ->
+                                pendingSaves.add(() -> {
                                     disk = state;
-                                    durable.run();
+                                    onDurable.run();
                                 }));
         RollbackGuard guard =
-                new RollbackGuard(memory, environment, new World(), () -> Epoch.FIRST);
+                new RollbackGuard(inputs, environment, new FakePort(), () -> Epoch.FIRST);
         guard.start();
-        said.clear();
+        sentMessages.clear();
         return guard;
     }
 
-    private RunHistory saved() throws MalformedException {
-        while (!unsaved.isEmpty()) {
-            unsaved.removeFirst().run();
+    private RunHistory completeSaves() throws MalformedException {
+        while (!pendingSaves.isEmpty()) {
+            pendingSaves.removeFirst().run();
         }
         return RunHistory.decode(disk);
     }
 
-    private static WitnessRequest life(long name, long marks) {
+    private static WitnessRequest storeRequest(long runId, long checkpoint) {
         return new WitnessRequest(
-                Epoch.FIRST, name, marks, 0, name == SELF ? VirtualTime.WALL_MILLIS : 0);
+                Epoch.FIRST,
+                runId,
+                checkpoint,
+                0,
+                runId == LOCAL_RUN_ID ? VirtualTime.START_WALL_MILLIS : 0);
     }
 
-    private static WitnessRequest request() {
-        return life(0, 0);
+    private static WitnessRequest queryRequest() {
+        return storeRequest(0, 0);
     }
 
-    private static WitnessReply remembered(long name, long marks) {
-        return new WitnessReply(Epoch.FIRST, name, marks, 0, 0);
+    private static WitnessReply witnessReply(long runId, long checkpoint) {
+        return new WitnessReply(Epoch.FIRST, runId, checkpoint, 0, 0);
     }
 
     @Test
-    void savesForMarksDoNotMakeSavesOfPositionsMoreFrequent() throws MalformedException {
-        RollbackGuard guard = started(RunHistory.NONE);
+    void checkpointSavesDoNotMakePositionSavesMoreFrequent() throws MalformedException {
+        RollbackGuard guard = startGuard(RunHistory.NONE);
         int saves = 0;
         for (int tick = 1; tick <= 3_000; tick++) {
-            guard.received(PEER, new PositionReport(Epoch.FIRST, 5, tick, 0));
+            guard.onMessage(PEER, new PositionReport(Epoch.FIRST, 5, tick, 0));
             if (tick < 2_000 && tick % 137 == 0) {
-                guard.received(PEER, life(5, tick));
+                guard.onMessage(PEER, storeRequest(5, tick));
             }
-            time.pass(10);
-            saves += tick > 2_000 ? unsaved.size() : 0;
-            saved();
+            time.advanceMillis(10);
+            saves += tick > 2_000 ? pendingSaves.size() : 0;
+            completeSaves();
         }
 
         assertThat(saves).as("in the last ten seconds").isBetween(9, 11);
     }
 
     @Test
-    void aNodeWhoseDiskIsFullSaysWhatItRemembers() {
-        RollbackGuard guard = started(RunHistory.NONE.with(PEER, new ProcessRun(5, 3, 0, 0)));
-
-        guard.received(PEER, request());
-
-        assertThat(said).containsExactly(remembered(5, 3));
-    }
-
-    @Test
-    void aNodeWhoseDiskIsFullAsksWhatIsRememberedOfIt() {
-        RollbackGuard guard = started(RunHistory.NONE);
-
-        guard.connected(PEER);
-        guard.received(PEER, remembered(5, 3));
-
-        assertThat(said).containsExactly(request());
-        assertThat(unforgotten).hasSize(1);
-    }
-
-    @Test
-    void whatItIsToldIsAcknowledgedOnceItIsOnDisk() throws MalformedException {
-        RollbackGuard guard = started(RunHistory.NONE);
-
-        guard.received(PEER, life(5, 0));
-        assertThat(said).isEmpty();
-
-        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(5, 0, 0, 0));
-        assertThat(said).containsExactly(remembered(5, 0));
-    }
-
-    @Test
-    void aMarkIsWrittenDownAtOnceSoThatARestartDoesNotLoseIt() throws MalformedException {
-        RollbackGuard guard = started(RunHistory.NONE.with(PEER, new ProcessRun(5, 0, 0, 0)));
-        saved();
-
-        guard.received(PEER, life(5, 1));
-
-        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(5, 1, 0, 0));
-    }
-
-    @Test
-    void aLateWordOfAnEarlierLifeDoesNotHideTheLastOne() throws MalformedException {
-        RollbackGuard guard = started(RunHistory.NONE.with(PEER, new ProcessRun(5, 8, 0, 0)));
-
-        guard.received(PEER, life(6, 0));
-        guard.received(PEER, life(5, 9));
-
-        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(6, 0, 0, 0));
-    }
-
-    @Test
-    void marksOfALaterLifeDoNotMakeUpForThoseThatAnEarlierOneLacks() {
+    void nodeWithFullDiskStillRepliesToQueries() {
         RollbackGuard guard =
-                started(
+                startGuard(RunHistory.NONE.withPeerRun(PEER, new ProcessRun(5, 3, 0, 0)));
+
+        guard.onMessage(PEER, queryRequest());
+
+        assertThat(sentMessages).containsExactly(witnessReply(5, 3));
+    }
+
+    @Test
+    void nodeWithFullDiskStillDetectsItsOwnRollback() {
+        RollbackGuard guard = startGuard(RunHistory.NONE);
+
+        guard.onConnected(PEER);
+        guard.onMessage(PEER, witnessReply(5, 3));
+
+        assertThat(sentMessages).containsExactly(queryRequest());
+        assertThat(pendingDataLossCallbacks).hasSize(1);
+    }
+
+    @Test
+    void peerRunIsAcknowledgedOnlyOnceItIsOnDisk() throws MalformedException {
+        RollbackGuard guard = startGuard(RunHistory.NONE);
+
+        guard.onMessage(PEER, storeRequest(5, 0));
+        assertThat(sentMessages).isEmpty();
+
+        assertThat(completeSaves().latestRunOf(PEER)).isEqualTo(new ProcessRun(5, 0, 0, 0));
+        assertThat(sentMessages).containsExactly(witnessReply(5, 0));
+    }
+
+    @Test
+    void peerCheckpointIsSavedImmediately() throws MalformedException {
+        RollbackGuard guard =
+                startGuard(RunHistory.NONE.withPeerRun(PEER, new ProcessRun(5, 0, 0, 0)));
+        completeSaves();
+
+        guard.onMessage(PEER, storeRequest(5, 1));
+
+        assertThat(completeSaves().latestRunOf(PEER)).isEqualTo(new ProcessRun(5, 1, 0, 0));
+    }
+
+    @Test
+    void lateMessageFromEarlierRunDoesNotReplaceTheLatestRun() throws MalformedException {
+        RollbackGuard guard =
+                startGuard(RunHistory.NONE.withPeerRun(PEER, new ProcessRun(5, 8, 0, 0)));
+
+        guard.onMessage(PEER, storeRequest(6, 0));
+        guard.onMessage(PEER, storeRequest(5, 9));
+
+        assertThat(completeSaves().latestRunOf(PEER)).isEqualTo(new ProcessRun(6, 0, 0, 0));
+    }
+
+    @Test
+    void checkpointsOfALaterRunDoNotHideRollbackOfAnEarlierRun() {
+        RollbackGuard guard =
+                startGuard(
                         RunHistory.NONE
-                                .with(new ProcessRun(5, 2, 0, 0))
-                                .with(new ProcessRun(6, 9, 0, 0)));
+                                .withLocalRun(new ProcessRun(5, 2, 0, 0))
+                                .withLocalRun(new ProcessRun(6, 9, 0, 0)));
 
-        guard.received(PEER, remembered(5, 3));
+        guard.onMessage(PEER, witnessReply(5, 3));
 
-        assertThat(unforgotten).hasSize(1);
+        assertThat(pendingDataLossCallbacks).hasSize(1);
     }
 
     @Test
-    void whatWasDealtWithIsNotFoundOutAgain() throws MalformedException {
-        RollbackGuard guard = started(RunHistory.NONE.with(new ProcessRun(5, 2, 0, 0)));
-        guard.received(PEER, remembered(5, 3));
-        assertThat(saved().include(new ProcessRun(5, 3, 0, 0))).isFalse();
+    void handledRollbackIsNotDetectedAgain() throws MalformedException {
+        RollbackGuard guard = startGuard(RunHistory.NONE.withLocalRun(new ProcessRun(5, 2, 0, 0)));
+        guard.onMessage(PEER, witnessReply(5, 3));
+        assertThat(completeSaves().isConsistentWith(new ProcessRun(5, 3, 0, 0))).isFalse();
 
-        unforgotten.getFirst().run();
+        pendingDataLossCallbacks.getFirst().run();
 
-        assertThat(saved().include(new ProcessRun(5, 3, 0, 0))).isTrue();
-        assertThat(said).contains(life(SELF, 0));
+        assertThat(completeSaves().isConsistentWith(new ProcessRun(5, 3, 0, 0))).isTrue();
+        assertThat(sentMessages).contains(storeRequest(LOCAL_RUN_ID, 0));
     }
 
     @Test
-    void aFileOfTheLastReleaseIsCheckedByItsMarksAlone() throws MalformedException {
-        String own = "01" + "0000000000000005" + "02";
-        String others = "01" + "02" + "6e32" + "01" + "0000000000000007" + "03";
-        RunHistory found = RunHistory.decode(HexFormat.of().parseHex("02" + own + others));
+    void historyInOldFormatIsCheckedByCheckpointsOnly() throws MalformedException {
+        String localRunsHex = "01" + "0000000000000005" + "02";
+        String peerRunsHex = "01" + "02" + "6e32" + "01" + "0000000000000007" + "03";
+        RunHistory history =
+                RunHistory.decode(HexFormat.of().parseHex("02" + localRunsHex + peerRunsHex));
 
-        assertThat(found.include(new ProcessRun(5, 2, 1_000, 0))).isTrue();
-        assertThat(found.include(new ProcessRun(5, 3, 0, 0))).isFalse();
-        assertThat(found.of(PEER)).isEqualTo(new ProcessRun(7, 3, 0, 0));
-        assertThat(HexFormat.of().formatHex(found.encode())).startsWith("02" + own + others);
-        assertThat(RunHistory.decode(found.encode())).isEqualTo(found);
+        assertThat(history.isConsistentWith(new ProcessRun(5, 2, 1_000, 0))).isTrue();
+        assertThat(history.isConsistentWith(new ProcessRun(5, 3, 0, 0))).isFalse();
+        assertThat(history.latestRunOf(PEER)).isEqualTo(new ProcessRun(7, 3, 0, 0));
+        assertThat(HexFormat.of().formatHex(history.encode()))
+                .startsWith("02" + localRunsHex + peerRunsHex);
+        assertThat(RunHistory.decode(history.encode())).isEqualTo(history);
     }
 
     @Test
-    void aMemberOfTheLastReleaseIsSentNoPositions() throws MalformedException {
-        RollbackGuard guard = started(RunHistory.NONE);
-        saved();
+    void memberWithOldVersionIsSentNoPositions() throws MalformedException {
+        RollbackGuard guard = startGuard(RunHistory.NONE);
+        completeSaves();
 
-        guard.received(PEER, new WitnessReply(Epoch.FIRST, 0, 0, WitnessReply.NO_POSITIONS, 0));
-        assertThat(guard.witnesses()).isEmpty();
+        guard.onMessage(
+                PEER, new WitnessReply(Epoch.FIRST, 0, 0, WitnessReply.POSITION_NOT_SUPPORTED, 0));
+        assertThat(guard.connectedWitnesses()).isEmpty();
 
-        guard.received(PEER, remembered(SELF, 0));
-        assertThat(guard.witnesses()).containsExactly(PEER);
+        guard.onMessage(PEER, witnessReply(LOCAL_RUN_ID, 0));
+        assertThat(guard.connectedWitnesses()).containsExactly(PEER);
     }
 
     @Test
     void aPositionIsSavedAsSoonAsItsMemberDisconnects() throws MalformedException {
-        RollbackGuard guard = started(RunHistory.NONE);
-        guard.received(PEER, new PositionReport(Epoch.FIRST, 5, 41, 3));
-        guard.received(PEER, new PositionReport(Epoch.FIRST, 5, 40, 3));
+        RollbackGuard guard = startGuard(RunHistory.NONE);
+        guard.onMessage(PEER, new PositionReport(Epoch.FIRST, 5, 41, 3));
+        guard.onMessage(PEER, new PositionReport(Epoch.FIRST, 5, 40, 3));
 
-        guard.disconnected(PEER);
+        guard.onDisconnected(PEER);
 
-        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(5, 0, 41, 3));
+        assertThat(completeSaves().latestRunOf(PEER)).isEqualTo(new ProcessRun(5, 0, 41, 3));
     }
 
     @Test
-    void aMemberThatMissedMoreLivesThanAreKeptAccusesNobody() {
-        RunHistory lives = RunHistory.NONE;
-        for (int life = 1; life <= RunHistory.MAX_OWN + 1; life++) {
-            lives = lives.with(new ProcessRun(life, 0, 0, life));
+    void runEvictedFromTheHistoryIsNotTreatedAsRollback() {
+        RunHistory history = RunHistory.NONE;
+        for (int runId = 1; runId <= RunHistory.MAX_LOCAL_RUNS + 1; runId++) {
+            history = history.withLocalRun(new ProcessRun(runId, 0, 0, runId));
         }
 
-        assertThat(lives.own()).hasSize(RunHistory.MAX_OWN);
-        assertThat(lives.include(new ProcessRun(1, 0, 0, 1))).isTrue();
-        assertThat(lives.include(new ProcessRun(1_000, 0, 0, 2))).isFalse();
+        assertThat(history.localRuns()).hasSize(RunHistory.MAX_LOCAL_RUNS);
+        assertThat(history.isConsistentWith(new ProcessRun(1, 0, 0, 1))).isTrue();
+        assertThat(history.isConsistentWith(new ProcessRun(1_000, 0, 0, 2))).isFalse();
     }
 }

@@ -1,44 +1,46 @@
 package coterie.replication.strong.transaction;
 
-/** Mistakes that {@link FaultyLine} builds in, each of which the checker has to find. */
+/**
+ * Mistakes that {@link TransactionFaultInjector} builds in, each of which the checker has to find.
+ */
 enum TransactionFault {
     NONE,
     /** An id is opened though its record is decided. */
-    RUNS_AGAIN,
+    REOPENS_DECIDED_RECORD,
     /** Intents are put while the record is still being opened. */
-    OPENS_ALONG,
+    INTENTS_BEFORE_OPEN,
     /** An opening that got no answer is sent again, and the first copy comes later. */
     REPEATS_OPEN,
     /** A coordinator's clock does not count its sleep. */
-    BEGINS_LATE,
+    CLOCK_IGNORES_SUSPEND,
     /** A key that is only checked gets no intent. */
     CHECKS_WITHOUT_HOLDING,
     /** An intent is put a second time, on whatever is there by then. */
-    INSTALLS_BLINDLY,
+    REPEATS_INTENT,
     /** The commit does not wait for the intents. */
     COMMITS_EARLY,
     /** The commit does not look whether its try is still the open one. */
-    COMMITS_UNASKED,
+    COMMITS_UNCONDITIONALLY,
     /** A rejection is answered without being recorded. */
-    REFUSES_LIGHTLY,
+    REJECTION_NOT_RECORDED,
     /** An open try's intent is removed without aborting the try. */
-    STEALS_UNDECIDED,
+    REMOVES_INTENT_WITHOUT_ABORT,
     /** A write of one key replaces value and intent alike. */
     OVERWRITES_INTENT,
     /** A clean-up takes whichever intent it finds. */
-    RESOLVES_BLINDLY,
+    RESOLVES_ANY_INTENT,
     /** A committed record is forgotten while its intents stand. */
-    FORGETS_EARLY,
+    PURGES_RECORD_EARLY,
     /** A read shows the value of an open try. */
-    SHOWS_UNDECIDED,
+    READS_UNCOMMITTED,
     /** A read that finds no record does not look at the key again. */
-    GONE_MEANS_ABORTED,
+    MISSING_RECORD_MEANS_ABORTED,
     /** A snapshot's second round repeats the first one's answers. */
-    READS_ONCE,
+    SNAPSHOT_READS_ONCE,
     /** A snapshot does not look at an open record again. */
-    TRUSTS_PENDING,
+    SNAPSHOT_CACHES_OPEN_RECORD,
     /** An opening that was answered takes effect again once its record is forgotten. */
-    FORGOTTEN_RETURNS,
+    REOPENS_PURGED_RECORD,
     /** A key that was written, deleted and forgotten looks as it did before. */
-    BLANK_IS_UNCHANGED
+    PURGED_KEY_LOOKS_UNCHANGED
 }

@@ -10,7 +10,7 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.strong.register.Condition;
-import coterie.replication.strong.register.OrderSearch;
+import coterie.replication.strong.register.SequentialOrderSearch;
 import coterie.replication.strong.register.Version;
 import coterie.replication.testkit.TransactionWorkload;
 import coterie.ring.Key;
@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 public final class TransactionHistory {
 
     private final TransactionWorkload workload;
-    private final List<Asked> all = new ArrayList<>();
-    private final Map<Version, Long> writers = new HashMap<>();
+    private final List<TrackedRequest> requests = new ArrayList<>();
+    private final Map<Version, Long> writersByVersion = new HashMap<>();
     private final List<String> contradictions = new ArrayList<>();
-    private Map<Key, Found> lastSeen = Map.of();
+    private Map<Key, Found> lastSnapshot = Map.of();
     private long clock;
 
     enum Kind {
@@ -46,18 +46,18 @@ public final class TransactionHistory {
     }
 
     /** One request, however often it is sent. */
-    public final class Asked {
-        private final long name = all.size() + 1L;
-        private final long began = ++clock;
+    public final class TrackedRequest {
+        private final long id = requests.size() + 1L;
+        private final long startTime = ++clock;
         private final Kind kind;
         private final List<Part> parts;
-        private long ended = OrderSearch.NEVER;
-        private @Nullable Object answer;
+        private long endTime = SequentialOrderSearch.NEVER;
+        private @Nullable Object response;
 
-        private Asked(Kind kind, List<Part> parts) {
+        private TrackedRequest(Kind kind, List<Part> parts) {
             this.kind = kind;
             this.parts = parts;
-            all.add(this);
+            requests.add(this);
         }
 
         Kind kind() {
@@ -65,41 +65,43 @@ public final class TransactionHistory {
         }
 
         /** Whether its client sends it again. */
-        public boolean isToRepeat() {
-            return kind == Kind.TRANSACTION && answer == null;
+        public boolean needsRetry() {
+            return kind == Kind.TRANSACTION && response == null;
         }
 
         /** Sends it, and notes the answer before the listener hears it. */
         public void send(StrongKeys keys, long timeoutNanos, Consumer<Object> listener) {
-            Consumer<Object> heard =
+            Consumer<Object> recordingListener =
                     outcome -> {
-                        heard(this, outcome);
+                        recordOutcome(this, outcome);
                         listener.accept(outcome);
                     };
-            Part first = parts.getFirst();
+            Part firstPart = parts.getFirst();
             StrongRequest.Action action =
                     kind == Kind.WRITE
                             ? new StrongRequest.Change(
-                                    first.condition(),
-                                    Objects.requireNonNullElse(first.next(), Tombstone.TOMBSTONE))
+                                    firstPart.condition(),
+                                    Objects.requireNonNullElse(
+                                            firstPart.newValue(), Tombstone.TOMBSTONE))
                             : StrongRequest.Read.READ;
             switch (kind) {
                 case SNAPSHOT ->
-                        keys.snapshot(TransactionWorkload.KEYS, timeoutNanos, heard::accept);
+                        keys.snapshot(
+                                TransactionWorkload.KEYS, timeoutNanos, recordingListener::accept);
                 case TRANSACTION ->
                         keys.transact(
-                                new TransactionRequest("t" + name, parts, null, timeoutNanos),
-                                heard::accept);
+                                new TransactionRequest("t" + id, parts, null, timeoutNanos),
+                                recordingListener::accept);
                 case READ, WRITE ->
-                        keys.strong(
-                                new StrongRequest(first.key(), action, null, timeoutNanos),
-                                heard::accept);
+                        keys.execute(
+                                new StrongRequest(firstPart.key(), action, null, timeoutNanos),
+                                recordingListener::accept);
             }
         }
 
         @Override
         public String toString() {
-            return kind + " " + name + " " + parts;
+            return kind + " " + id + " " + parts;
         }
     }
 
@@ -108,8 +110,8 @@ public final class TransactionHistory {
     }
 
     /** Begins a snapshot of all keys. */
-    public Asked snapshot() {
-        return new Asked(
+    public TrackedRequest snapshot() {
+        return new TrackedRequest(
                 Kind.SNAPSHOT,
                 TransactionWorkload.KEYS.stream()
                         .map(key -> new Part(key, Condition.Always.ALWAYS, null))
@@ -117,150 +119,163 @@ public final class TransactionHistory {
     }
 
     /** Begins a request of any kind. */
-    public Asked draw(RandomGenerator random) {
-        List<Part> parts = workload.draw(random, all.size() + 1L, lastSeen);
-        boolean mayWrite = workload == TransactionWorkload.MIXED && parts.getFirst().next() != null;
+    public TrackedRequest nextRandomRequest(RandomGenerator random) {
+        List<Part> parts = workload.nextTransaction(random, requests.size() + 1L, lastSnapshot);
+        boolean mayWrite =
+                workload == TransactionWorkload.MIXED && parts.getFirst().newValue() != null;
         return switch (random.nextInt(8)) {
             case 0, 1, 2 -> snapshot();
-            case 3 -> new Asked(Kind.READ, parts.subList(0, 1));
-            case 4 -> new Asked(mayWrite ? Kind.WRITE : Kind.READ, parts.subList(0, 1));
-            default -> new Asked(Kind.TRANSACTION, parts);
+            case 3 -> new TrackedRequest(Kind.READ, parts.subList(0, 1));
+            case 4 -> new TrackedRequest(mayWrite ? Kind.WRITE : Kind.READ, parts.subList(0, 1));
+            default -> new TrackedRequest(Kind.TRANSACTION, parts);
         };
     }
 
-    private void heard(Asked asked, Object outcome) {
+    private void recordOutcome(TrackedRequest request, Object outcome) {
         if (outcome instanceof Failure) {
-            boolean isVoid =
-                    outcome instanceof Failure.QuorumNotMet missed
-                            && missed.outcome() == Failure.Outcome.NOTHING_DONE;
-            asked.answer = isVoid && asked.kind == Kind.WRITE ? outcome : asked.answer;
+            boolean hadNoEffect =
+                    outcome instanceof Failure.QuorumNotMet failure
+                            && failure.outcome() == Failure.Outcome.NOTHING_DONE;
+            request.response =
+                    hadNoEffect && request.kind == Kind.WRITE ? outcome : request.response;
             return;
         }
-        if (asked.answer != null && !asked.answer.equals(outcome)) {
-            contradictions.add(asked + " got " + asked.answer + ", then " + outcome);
+        if (request.response != null && !request.response.equals(outcome)) {
+            contradictions.add(request + " got " + request.response + ", then " + outcome);
         }
-        asked.answer = outcome;
-        asked.ended = Math.min(asked.ended, ++clock);
-        if (outcome instanceof SnapshotOutcome.Taken taken) {
-            lastSeen = taken.values();
-            lastSeen.values()
-                    .forEach(found -> wrote(found.version(), TransactionWorkload.writerOf(found)));
-            if (!workload.allows(lastSeen)) {
-                contradictions.add(workload + " does not allow " + lastSeen);
+        request.response = outcome;
+        request.endTime = Math.min(request.endTime, ++clock);
+        if (outcome instanceof SnapshotOutcome.Taken snapshot) {
+            lastSnapshot = snapshot.values();
+            lastSnapshot
+                    .values()
+                    .forEach(found ->
+                            recordVersion(found.version(), TransactionWorkload.writerOf(found)));
+            if (!workload.satisfiesInvariant(lastSnapshot)) {
+                contradictions.add(workload + " does not allow " + lastSnapshot);
             }
         } else if (outcome instanceof TransactionOutcome.Committed committed) {
-            wrote(committed.version(), asked.name);
+            recordVersion(committed.version(), request.id);
         }
     }
 
-    private void wrote(Version version, long writer) {
-        Long before = writers.get(version);
-        if (before == null ? writers.containsValue(writer) : before != writer) {
+    private void recordVersion(Version version, long writer) {
+        Long knownWriter = writersByVersion.get(version);
+        if (knownWriter == null ? writersByVersion.containsValue(writer) : knownWriter != writer) {
             contradictions.add(writer + " and " + version + " are not each other's only ones");
         }
-        writers.put(version, writer);
+        writersByVersion.put(version, writer);
     }
 
     /** How many transactions are known to have committed. */
-    public long committed() {
-        return all.stream()
-                .filter(one -> one.answer instanceof TransactionOutcome.Committed)
+    public long committedCount() {
+        return requests.stream()
+                .filter(request -> request.response instanceof TransactionOutcome.Committed)
                 .count();
     }
 
     /** What cannot be, in words; empty where one order explains all answers. */
     public List<String> violations() {
-        List<OrderSearch.Step<Map<Key, Long>>> steps = new ArrayList<>();
-        for (Asked one : all) {
-            boolean isChange = one.kind == Kind.TRANSACTION || one.kind == Kind.WRITE;
-            if (one.answer == null ? isChange : !(one.answer instanceof Failure)) {
+        List<SequentialOrderSearch.Step<Map<Key, Long>>> steps = new ArrayList<>();
+        for (TrackedRequest request : requests) {
+            boolean isChange = request.kind == Kind.TRANSACTION || request.kind == Kind.WRITE;
+            if (request.response == null ? isChange : !(request.response instanceof Failure)) {
                 steps.add(
-                        new OrderSearch.Step<>(
-                                one.began, one.ended, before -> effect(one, before), null));
+                        new SequentialOrderSearch.Step<>(
+                                request.startTime,
+                                request.endTime,
+                                before -> effect(request, before),
+                                null));
             }
         }
-        return !contradictions.isEmpty() || OrderSearch.finds(steps, Map.of())
+        return !contradictions.isEmpty() || SequentialOrderSearch.hasValidOrder(steps, Map.of())
                 ? contradictions
                 : List.of(
                         "no order explains "
-                                + all.stream()
-                                        .map(one ->
+                                + requests.stream()
+                                        .map(request ->
                                                 "\n"
-                                                        + one.began
+                                                        + request.startTime
                                                         + ".."
-                                                        + one.ended
+                                                        + request.endTime
                                                         + " "
-                                                        + one
+                                                        + request
                                                         + ": "
-                                                        + one.answer)
+                                                        + request.response)
                                         .toList());
     }
 
     /** A state says of each key with a value who wrote it. */
-    private @Nullable Map<Key, Long> effect(Asked asked, Map<Key, Long> state) {
-        Key first = asked.parts.getFirst().key();
-        Object answer = asked.answer;
-        if (answer == null
-                || answer instanceof TransactionOutcome.Committed
-                || answer instanceof StrongOutcome.Changed) {
-            return applied(asked, state);
+    private @Nullable Map<Key, Long> effect(TrackedRequest request, Map<Key, Long> state) {
+        Key firstKey = request.parts.getFirst().key();
+        Object response = request.response;
+        if (response == null
+                || response instanceof TransactionOutcome.Committed
+                || response instanceof StrongOutcome.Changed) {
+            return applyWrites(request, state);
         }
         boolean isPossible =
-                switch (answer) {
-                    case SnapshotOutcome.Taken taken ->
+                switch (response) {
+                    case SnapshotOutcome.Taken snapshot ->
                             TransactionWorkload.KEYS.stream()
                                     .allMatch(key ->
                                             state.getOrDefault(key, 0L)
                                                     == TransactionWorkload.writerOf(
-                                                            taken.values().get(key)));
+                                                            snapshot.values().get(key)));
                     case Found found ->
-                            state.getOrDefault(first, 0L) == TransactionWorkload.writerOf(found);
-                    case StrongOutcome.Absent _ -> !state.containsKey(first);
-                    case StrongOutcome.ConditionFailed failed -> fails(asked, first, failed, state);
-                    case TransactionOutcome.Refused(
+                            state.getOrDefault(firstKey, 0L) == TransactionWorkload.writerOf(found);
+                    case StrongOutcome.Absent _ -> !state.containsKey(firstKey);
+                    case StrongOutcome.ConditionFailed failed ->
+                            isFailureConsistent(request, firstKey, failed, state);
+                    case TransactionOutcome.Rejected(
                                     Key key,
                                     StrongOutcome.ConditionFailed failed) ->
-                            fails(asked, key, failed, state);
+                            isFailureConsistent(request, key, failed, state);
                     default -> false;
                 };
         return isPossible ? state : null;
     }
 
-    private @Nullable Map<Key, Long> applied(Asked asked, Map<Key, Long> state) {
+    private @Nullable Map<Key, Long> applyWrites(TrackedRequest request, Map<Key, Long> state) {
         Map<Key, Long> after = new HashMap<>(state);
-        for (Part part : asked.parts) {
-            if (!holds(part, state)) {
+        for (Part part : request.parts) {
+            if (!isConditionMet(part, state)) {
                 return null;
             }
-            if (part.next() instanceof Content) {
-                after.put(part.key(), asked.name);
-            } else if (part.next() != null) {
+            if (part.newValue() instanceof Content) {
+                after.put(part.key(), request.id);
+            } else if (part.newValue() != null) {
                 after.remove(part.key());
             }
         }
         return after;
     }
 
-    private boolean holds(Part part, Map<Key, Long> state) {
+    private boolean isConditionMet(Part part, Map<Key, Long> state) {
         return switch (part.condition()) {
             case Condition.Always _ -> true;
             case Condition.Absent _ -> !state.containsKey(part.key());
-            case Condition.Unchanged(Version since) ->
-                    Objects.equals(writers.get(since), state.get(part.key()));
+            case Condition.Unchanged(Version version) ->
+                    Objects.equals(writersByVersion.get(version), state.get(part.key()));
         };
     }
 
     /** A version whose value nobody saw may be any writer's. */
-    private boolean fails(
-            Asked asked, Key key, StrongOutcome.ConditionFailed failed, Map<Key, Long> state) {
+    private boolean isFailureConsistent(
+            TrackedRequest request,
+            Key key,
+            StrongOutcome.ConditionFailed failed,
+            Map<Key, Long> state) {
         Long writer = state.get(key);
-        boolean isShown =
-                failed.present() == null
+        boolean matchesReportedVersion =
+                failed.currentVersion() == null
                         ? writer == null
                         : writer != null
-                                && writer.equals(writers.getOrDefault(failed.present(), writer));
-        return isShown
-                && asked.parts.stream()
-                        .anyMatch(part -> part.key().equals(key) && !holds(part, state));
+                                && writer.equals(
+                                        writersByVersion.getOrDefault(
+                                                failed.currentVersion(), writer));
+        return matchesReportedVersion
+                && request.parts.stream()
+                        .anyMatch(part -> part.key().equals(key) && !isConditionMet(part, state));
     }
 }

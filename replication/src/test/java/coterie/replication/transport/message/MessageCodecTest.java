@@ -25,12 +25,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class MessageCodecTest {
 
-    private static final List<String> NAMES =
+    private static final List<String> MESSAGE_TYPES =
             List.of(
-                    "Ask",
+                    "AcceptorCall",
                     "Compare",
                     "ReplicateDelta",
-                    "Behind",
+                    "StaleKeys",
                     "Fetch",
                     "Registers",
                     "ListRegisters",
@@ -55,9 +55,9 @@ class MessageCodecTest {
                     "FindMissing",
                     "Missing",
                     "Collected",
-                    "Forwarded",
-                    "Deliver",
-                    "Delivered",
+                    "ForwardReply",
+                    "DeliverHint",
+                    "HintDelivered",
                     "ForwardWrite",
                     "ReadReply",
                     "Keys",
@@ -69,18 +69,18 @@ class MessageCodecTest {
                     "PingRequest",
                     "Pong",
                     "PositionReport",
-                    "Present",
+                    "Ack",
                     "TraceSteps",
                     "Probe",
                     "PushPull",
-                    "PushPulled",
+                    "PushPullReply",
                     "Read",
                     "Refused",
-                    "Relayed",
+                    "PingResult",
                     "WitnessRequest",
                     "WitnessReply",
                     "Replicate",
-                    "Reported",
+                    "ReportReply",
                     "ReportRequest",
                     "RingReport",
                     "Stored");
@@ -95,20 +95,20 @@ class MessageCodecTest {
         return MessageCodec.decode(bytes, 0, bytes.length);
     }
 
-    private static Message known(byte[] bytes) throws MalformedException {
-        return ((MessageCodec.Known) decode(bytes)).message();
+    private static Message decodeKnown(byte[] bytes) throws MalformedException {
+        return ((MessageCodec.KnownMessage) decode(bytes)).message();
     }
 
     @Test
-    void bringsEveryMessageBack() {
+    void everyMessageSurvivesARoundTrip() {
         Set<String> kinds = new TreeSet<>();
         Property.forAll(
                 3_000,
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
-                    Message back = known(bytes);
-                    assertThat(encode(back)).isEqualTo(bytes);
+                    Message decoded = decodeKnown(bytes);
+                    assertThat(encode(decoded)).isEqualTo(bytes);
                     // Records that hold arrays have no equality of their own; their bytes above
                     // stand in for it.
                     if (!(message instanceof PeerRequest.ListKeys)
@@ -117,30 +117,32 @@ class MessageCodecTest {
                             && !(message instanceof RegisterRequest.ListRegisters)
                             && !(message instanceof RegisterReply.Listed)
                             && !(message instanceof PeerReply.Keys)) {
-                        assertThat(back).isEqualTo(message);
+                        assertThat(decoded).isEqualTo(message);
                     }
                     kinds.add(message.getClass().getSimpleName());
                 });
-        assertThat(kinds).containsExactlyInAnyOrderElementsOf(NAMES);
+        assertThat(kinds).containsExactlyInAnyOrderElementsOf(MESSAGE_TYPES);
     }
 
     @Test
-    void readsAMessageWhereverItLiesInTheArray() {
+    void decodesMessageAtAnOffset() {
         Property.forAll(
                 200,
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
-                    byte[] around = new byte[bytes.length + 7];
-                    Arrays.fill(around, (byte) 0xEE);
-                    System.arraycopy(bytes, 0, around, 3, bytes.length);
-                    var back = (MessageCodec.Known) MessageCodec.decode(around, 3, bytes.length);
-                    assertThat(encode(back.message())).isEqualTo(bytes);
+                    byte[] padded = new byte[bytes.length + 7];
+                    Arrays.fill(padded, (byte) 0xEE);
+                    System.arraycopy(bytes, 0, padded, 3, bytes.length);
+                    var decoded =
+                            (MessageCodec.KnownMessage)
+                                    MessageCodec.decode(padded, 3, bytes.length);
+                    assertThat(encode(decoded.message())).isEqualTo(bytes);
                 });
     }
 
     @Test
-    void ignoresWhatANewerVersionAppends() {
+    void ignoresTrailingBytesFromANewerVersion() {
         Property.forAll(
                 1_000,
                 MessageExamples.ALL,
@@ -148,25 +150,25 @@ class MessageCodecTest {
                     byte[] bytes = encode(message);
                     byte[] longer = Arrays.copyOf(bytes, bytes.length + 9);
                     Arrays.fill(longer, bytes.length, longer.length, (byte) 0xA5);
-                    assertThat(encode(known(longer))).isEqualTo(bytes);
+                    assertThat(encode(decodeKnown(longer))).isEqualTo(bytes);
                 });
     }
 
     @Test
-    void takesNoMessageThatIsCutShort() {
+    void rejectsTruncatedMessage() {
         Property.forAll(
                 300,
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
-                    boolean grew =
+                    boolean hasOptionalFields =
                             message instanceof WitnessRequest || message instanceof WitnessReply;
                     for (int length = 0; length < bytes.length; length++) {
-                        if (grew && length == bytes.length - 2 * Long.BYTES) {
+                        if (hasOptionalFields && length == bytes.length - 2 * Long.BYTES) {
                             continue; // the whole message of version 0.2.0
                         }
-                        byte[] cut = Arrays.copyOf(bytes, length);
-                        assertThatThrownBy(() -> decode(cut))
+                        byte[] truncated = Arrays.copyOf(bytes, length);
+                        assertThatThrownBy(() -> decode(truncated))
                                 .isInstanceOf(MalformedException.class);
                     }
                 });
@@ -174,16 +176,16 @@ class MessageCodecTest {
 
     /** An altered message is another message or none, and never anything worse. */
     @Test
-    void survivesAnyAlteration() {
+    void mutatedMessageIsDecodedOrRejected() {
         Gen<byte[]> altered =
                 random -> {
-                    byte[] bytes = encode(MessageExamples.ALL.from(random.split()));
+                    byte[] bytes = encode(MessageExamples.ALL.generate(random.split()));
                     for (int i = random.nextInt(1, 6); i > 0; i--) {
-                        int at = random.nextInt(bytes.length);
-                        bytes[at] =
+                        int index = random.nextInt(bytes.length);
+                        bytes[index] =
                                 random.nextBoolean()
                                         ? (byte) random.nextInt()
-                                        : (byte) (bytes[at] ^ (1 << random.nextInt(8)));
+                                        : (byte) (bytes[index] ^ (1 << random.nextInt(8)));
                     }
                     return bytes;
                 };
@@ -200,7 +202,7 @@ class MessageCodecTest {
     }
 
     @Test
-    void survivesAnyBytes() {
+    void randomBytesAreDecodedOrRejected() {
         Property.forAll(
                 20_000,
                 Gen.bytes(0, 80),
@@ -217,33 +219,33 @@ class MessageCodecTest {
     }
 
     @Test
-    void knowsAnUnknownRequestFromAnUnknownReply() throws Exception {
-        byte[] head =
+    void distinguishesUnknownRequestFromUnknownReply() throws Exception {
+        byte[] frame =
                 HexFormat.of().parseHex("7f" + "0000000000000105" + "0000000000000002" + "cafe");
-        assertThat(decode(head)).isEqualTo(new MessageCodec.UnknownRequest(0x105, new Epoch(2)));
-        head[0] = (byte) 0x80;
-        assertThat(decode(head)).isEqualTo(new MessageCodec.UnknownReply(0x105, new Epoch(2)));
+        assertThat(decode(frame)).isEqualTo(new MessageCodec.UnknownRequest(0x105, new Epoch(2)));
+        frame[0] = (byte) 0x80;
+        assertThat(decode(frame)).isEqualTo(new MessageCodec.UnknownReply(0x105, new Epoch(2)));
     }
 
     @Test
-    void takesAnOutcomeOfANewerVersionForAnUnknownReply() throws Exception {
+    void decodesUnknownOutcomeAsUnknownReply() throws Exception {
         byte[] bytes =
                 HexFormat.of().parseHex("83" + "0000000000000105" + "0000000000000002" + "63");
         assertThat(decode(bytes)).isEqualTo(new MessageCodec.UnknownReply(0x105, new Epoch(2)));
     }
 
     @Test
-    void takesAReasonOfANewerVersionForTheOneThatPromisesLeast() throws Exception {
+    void decodesUnknownRejectionReasonAsStorageFailed() throws Exception {
         byte[] bytes =
                 HexFormat.of().parseHex("86" + "0000000000000105" + "0000000000000002" + "63");
-        assertThat(known(bytes))
+        assertThat(decodeKnown(bytes))
                 .isEqualTo(
                         new PeerReply.Refused(
                                 0x105, new Epoch(2), PeerReply.Reason.STORAGE_FAILED));
     }
 
     @Test
-    void rejectsKeysThatAreNone() {
+    void rejectsInvalidBucketAndEmptyKey() {
         byte[] read =
                 encode(
                         new PeerRequest.Read(
@@ -259,7 +261,7 @@ class MessageCodecTest {
     }
 
     @Test
-    void takesWhatANewerVersionSaysOfAMemberForADoubt() throws Exception {
+    void decodesUnknownMemberStateAsSuspect() throws Exception {
         byte[] bytes =
                 HexFormat.of()
                         .parseHex(
@@ -272,8 +274,9 @@ class MessageCodecTest {
                                         + "026e31"
                                         + "07"
                                         + "026e32");
-        Rumour doubt = new Rumour(new NodeId("n1"), Rumour.State.SUSPECT, 7, new NodeId("n2"));
-        assertThat(known(bytes)).isEqualTo(new Gossip.Ping(0x100, new Epoch(2), 0, List.of(doubt)));
+        Rumour suspicion = new Rumour(new NodeId("n1"), Rumour.State.SUSPECT, 7, new NodeId("n2"));
+        assertThat(decodeKnown(bytes))
+                .isEqualTo(new Gossip.Ping(0x100, new Epoch(2), 0, List.of(suspicion)));
     }
 
     @ParameterizedTest
@@ -284,7 +287,7 @@ class MessageCodecTest {
         "a name that is none, 05, 00 01 00 024e31 00",
         "a hint from the future, 85, 00 fffffffffffffffe 00"
     })
-    void takesNoGossipWith(String what, String kind, String body) {
+    void rejectsMalformedGossip(String description, String kind, String body) {
         byte[] bytes =
                 HexFormat.of()
                         .parseHex(
@@ -292,6 +295,8 @@ class MessageCodecTest {
                                         + "0000000000000100"
                                         + "0000000000000002"
                                         + body.replace(" ", ""));
-        assertThatThrownBy(() -> decode(bytes)).as(what).isInstanceOf(MalformedException.class);
+        assertThatThrownBy(() -> decode(bytes))
+                .as(description)
+                .isInstanceOf(MalformedException.class);
     }
 }

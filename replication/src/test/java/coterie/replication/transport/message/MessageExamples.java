@@ -26,7 +26,7 @@ import coterie.ring.Target;
 import coterie.ring.property.Gen;
 import coterie.storage.Change;
 import coterie.storage.KeyRange;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Stamp;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
@@ -61,19 +61,21 @@ final class MessageExamples {
             Gen.ints(1, 4)
                     .flatMap(incarnation ->
                             Gen.ints(1, 3)
-                                    .map(birth ->
+                                    .map(firstCounter ->
                                             new Actor(
-                                                    incarnation * 0x5555_5555_5555_5555L, birth)));
+                                                    incarnation * 0x5555_5555_5555_5555L,
+                                                    firstCounter)));
 
     private static final Gen<Dot> DOTS =
-            ACTORS.flatMap(
-                    actor -> Gen.ints(0, 1_000).map(more -> new Dot(actor, actor.birth() + more)));
+            ACTORS.flatMap(actor ->
+                    Gen.ints(0, 1_000)
+                            .map(offset -> new Dot(actor, actor.firstCounter() + offset)));
 
     private static final Gen<CausalContext> CONTEXTS =
             Gen.lists(DOTS, 0, 5)
                     .flatMap(vector ->
                             Gen.lists(DOTS, 0, 5)
-                                    .map(singles -> CausalContext.of(vector, singles)));
+                                    .map(singleDots -> CausalContext.of(vector, singleDots)));
 
     private static final Gen<Value> VALUES =
             Gen.ints(0, 4)
@@ -105,15 +107,17 @@ final class MessageExamples {
             case 7 ->
                     new WitnessReply(
                             epoch, id, random.nextLong(), random.nextLong(), random.nextLong());
-            case 6 -> new RingReport(id, transfers(epoch, TransferStatus.MAX_RUNNING, random));
+            case 6 ->
+                    new RingReport(
+                            id, transfers(epoch, TransferStatus.MAX_LISTED_TRANSFERS, random));
             case 5 ->
                     new LeaseGrant(
                             id,
                             random.nextBoolean(),
                             new Epoch(random.nextLong(1, Long.MAX_VALUE)),
                             new LogSlot(random.nextLong(Long.MAX_VALUE)),
-                            transfers(epoch, LeaseGrant.MAX_RUNNING, random));
-            case 4 -> new ConsensusMessage(epoch, PaxosExamples.MESSAGES.from(random));
+                            transfers(epoch, LeaseGrant.MAX_LISTED_TRANSFERS, random));
+            case 4 -> new ConsensusMessage(epoch, PaxosExamples.MESSAGES.generate(random));
             case 0 -> request(id, epoch, random);
             case 1 -> gossip(id, epoch, random);
             default -> reply(id, epoch, random);
@@ -129,21 +133,21 @@ final class MessageExamples {
                 random.nextInt(Integer.MAX_VALUE),
                 random.nextLong(),
                 random.nextLong(),
-                Gen.lists(MessageExamples::running, 0, maxRunning).from(random));
+                Gen.lists(MessageExamples::runningTransfer, 0, maxRunning).generate(random));
     }
 
-    private static TransferStatus.Running running(SplittableGenerator random) {
-        return new TransferStatus.Running(
+    private static TransferStatus.RunningTransfer runningTransfer(SplittableGenerator random) {
+        return new TransferStatus.RunningTransfer(
                 PartitionId.of(random.nextInt(4_096)),
-                NODES.from(random),
-                NODES.from(random),
+                NODES.generate(random),
+                NODES.generate(random),
                 random.nextLong(),
                 random.nextLong());
     }
 
     private static PeerRequest<?> request(long id, Epoch epoch, SplittableGenerator random) {
-        Key key = Key.of(BUCKETS.from(random), KEYS.from(random));
-        int copies = random.nextInt(1, 10);
+        Key key = Key.of(BUCKETS.generate(random), KEYS.generate(random));
+        int replicaCount = random.nextInt(1, 10);
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
         return switch (random.nextInt(11)) {
             case 10 -> range(id, epoch, random);
@@ -154,19 +158,19 @@ final class MessageExamples {
                                     id, epoch, PartitionId.of(random.nextInt(4_096)))
                             : new PeerRequest.ReportRequest(id, epoch, "load");
             case 4 ->
-                    new WriteRequest.Deliver(
+                    new WriteRequest.DeliverHint(
                             id,
                             epoch,
                             key,
-                            new SharedRecord(siblings(random), copies),
+                            new ReplicatedRecord(siblings(random), replicaCount),
                             timeoutMillis);
             case 0 -> {
-                int r = random.nextInt(1, copies + 1);
+                int r = random.nextInt(1, replicaCount + 1);
                 yield new PeerRequest.Read(
                         id,
                         epoch,
                         key,
-                        copies,
+                        replicaCount,
                         r,
                         random.nextBoolean(),
                         random.nextBoolean()
@@ -178,24 +182,29 @@ final class MessageExamples {
                             id,
                             epoch,
                             key,
-                            new SharedRecord(siblings(random), copies),
-                            random.nextBoolean() ? NODES.from(random) : null,
+                            new ReplicatedRecord(siblings(random), replicaCount),
+                            random.nextBoolean() ? NODES.generate(random) : null,
                             timeoutMillis);
             case 9 ->
                     new WriteRequest.ReplicateDelta(
-                            id, epoch, key, delta(siblings(random), random), copies, timeoutMillis);
+                            id,
+                            epoch,
+                            key,
+                            delta(siblings(random), random),
+                            replicaCount,
+                            timeoutMillis);
             case 2 ->
                     new WriteRequest.ForwardWrite(
                             id,
                             epoch,
                             key,
-                            random.nextBoolean() ? CONTEXTS.from(random) : null,
+                            random.nextBoolean() ? CONTEXTS.generate(random) : null,
                             random.nextBoolean() ? random.nextLong() : null,
-                            new KeyWrite.Store(VALUES.from(random)),
+                            new KeyWrite.Store(VALUES.generate(random)),
                             new QuorumSpec(
-                                    copies,
-                                    required(copies, random),
-                                    Gen.oneOf(List.of(Quorum.Kind.values())).from(random)),
+                                    replicaCount,
+                                    quorumSize(replicaCount, random),
+                                    Gen.oneOf(List.of(Quorum.Kind.values())).generate(random)),
                             timeoutMillis,
                             random.nextBoolean());
             default ->
@@ -204,8 +213,8 @@ final class MessageExamples {
                             epoch,
                             PartitionId.of(random.nextInt(4_096)),
                             key.bucket(),
-                            Gen.bytes(0, 9).from(random),
-                            random.nextBoolean() ? KEYS.from(random) : null,
+                            Gen.bytes(0, 9).generate(random),
+                            random.nextBoolean() ? KEYS.generate(random) : null,
                             random.nextInt(Integer.MAX_VALUE));
         };
     }
@@ -216,17 +225,18 @@ final class MessageExamples {
             case 6, 7 -> RepairExamples.reply(id, epoch, random);
             case 11 ->
                     random.nextBoolean()
-                            ? new PeerReply.Present(id, epoch)
+                            ? new PeerReply.Ack(id, epoch)
                             : new PeerReply.TraceSteps(id, epoch, List.of(STEP));
             case 5 ->
                     random.nextBoolean()
-                            ? new PeerReply.Delivered(id, epoch, random.nextInt(Integer.MAX_VALUE))
-                            : new PeerReply.Reported(id, epoch, "{}");
+                            ? new PeerReply.HintDelivered(
+                                    id, epoch, random.nextInt(Integer.MAX_VALUE))
+                            : new PeerReply.ReportReply(id, epoch, "{}");
             case 0 ->
                     new PeerReply.ReadReply(
                             id,
                             epoch,
-                            new SharedRecord(siblings(random), random.nextInt(10)),
+                            new ReplicatedRecord(siblings(random), random.nextInt(10)),
                             random.nextBoolean(),
                             random.nextBoolean());
             case 1 -> new PeerReply.Stored(id, epoch);
@@ -234,50 +244,52 @@ final class MessageExamples {
                     new PeerReply.Keys(
                             id,
                             epoch,
-                            Gen.lists(KEYS, 0, 9).from(random),
-                            random.nextBoolean() ? KEYS.from(random) : null,
+                            Gen.lists(KEYS, 0, 9).generate(random),
+                            random.nextBoolean() ? KEYS.generate(random) : null,
                             random.nextBoolean());
             case 3 ->
                     new PeerReply.Refused(
-                            id, epoch, Gen.oneOf(List.of(PeerReply.Reason.values())).from(random));
-            default -> new PeerReply.Forwarded(id, epoch, outcome(random));
+                            id,
+                            epoch,
+                            Gen.oneOf(List.of(PeerReply.Reason.values())).generate(random));
+            default -> new PeerReply.ForwardReply(id, epoch, outcome(random));
         };
     }
 
     private static Gossip gossip(long id, Epoch epoch, SplittableGenerator random) {
-        List<Rumour> rumours = Gen.lists(MessageExamples::rumour, 0, 9).from(random);
+        List<Rumour> rumours = Gen.lists(MessageExamples::rumour, 0, 9).generate(random);
         int load = random.nextInt(256);
         return switch (random.nextInt(6)) {
             case 0 -> new Gossip.Ping(id, epoch, load, rumours);
             case 1 ->
                     new Gossip.Pong(id, epoch, load, random.nextLong(-1, Long.MAX_VALUE), rumours);
-            case 2 -> new Gossip.PingRequest(id, epoch, NODES.from(random), rumours);
-            case 3 -> new Gossip.Relayed(id, epoch, random.nextBoolean(), rumours);
+            case 2 -> new Gossip.PingRequest(id, epoch, NODES.generate(random), rumours);
+            case 3 -> new Gossip.PingResult(id, epoch, random.nextBoolean(), rumours);
             case 4 -> new Gossip.PushPull(id, epoch, random.nextLong(), rumours);
-            default -> new Gossip.PushPulled(id, epoch, random.nextLong(), rumours);
+            default -> new Gossip.PushPullReply(id, epoch, random.nextLong(), rumours);
         };
     }
 
     private static Rumour rumour(SplittableGenerator random) {
-        NodeId member = NODES.from(random);
-        Rumour.State state = Gen.oneOf(List.of(Rumour.State.values())).from(random);
-        NodeId by = state == Rumour.State.ALIVE ? member : NODES.from(random);
+        NodeId member = NODES.generate(random);
+        Rumour.State state = Gen.oneOf(List.of(Rumour.State.values())).generate(random);
+        NodeId reporter = state == Rumour.State.ALIVE ? member : NODES.generate(random);
         long incarnation = random.nextLong(1L << random.nextInt(1, 54));
-        return new Rumour(member, state, incarnation, by);
+        return new Rumour(member, state, incarnation, reporter);
     }
 
     private static WriteOutcome outcome(SplittableGenerator random) {
         int number = random.nextInt();
         return switch (random.nextInt(10)) {
-            case 0 -> new WriteOutcome.Refused(new Change.TooManySiblings(number));
-            case 1 -> new WriteOutcome.Refused(new Change.SiblingsTooLarge(random.nextLong()));
-            case 2 -> new WriteOutcome.Refused(new Change.UnknownDots(random.nextLong()));
+            case 0 -> new WriteOutcome.Rejected(new Change.TooManySiblings(number));
+            case 1 -> new WriteOutcome.Rejected(new Change.SiblingsTooLarge(random.nextLong()));
+            case 2 -> new WriteOutcome.Rejected(new Change.UnissuedDot(random.nextLong()));
             case 3 ->
                     new Failure.QuorumNotMet(
                             number,
                             random.nextInt(),
-                            Gen.lists(MessageExamples::report, 0, 9).from(random),
-                            Gen.oneOf(List.of(Failure.Outcome.values())).from(random));
+                            Gen.lists(MessageExamples::report, 0, 9).generate(random),
+                            Gen.oneOf(List.of(Failure.Outcome.values())).generate(random));
             case 4 ->
                     new Failure.InvalidQuorum(
                             number,
@@ -285,15 +297,15 @@ final class MessageExamples {
                             random.nextInt());
             case 5 -> Failure.Overloaded.OVERLOADED;
             case 6 -> Failure.StorageFull.FULL;
-            case 7 -> new Failure.NotReady(TEXTS.from(random));
-            case 8 -> new Failure.UnknownMember(NODES.from(random));
+            case 7 -> new Failure.NotReady(TEXTS.generate(random));
+            case 8 -> new Failure.UnknownMember(NODES.generate(random));
             default ->
                     new WriteOutcome.Written(
-                            CONTEXTS.from(random),
+                            CONTEXTS.generate(random),
                             new QuorumReceipt(
-                                    Gen.lists(MessageExamples::target, 0, 9).from(random),
+                                    Gen.lists(MessageExamples::target, 0, 9).generate(random),
                                     number,
-                                    NODES.from(random),
+                                    NODES.generate(random),
                                     new Epoch(1 + random.nextInt(9))),
                             random.nextBoolean() ? random.nextLong() : null);
         };
@@ -301,37 +313,38 @@ final class MessageExamples {
 
     private static ReplicaReport report(SplittableGenerator random) {
         return new ReplicaReport(
-                target(random), Gen.oneOf(List.of(ReplicaState.values())).from(random));
+                target(random), Gen.oneOf(List.of(ReplicaState.values())).generate(random));
     }
 
     private static Target target(SplittableGenerator random) {
-        return new Target(NODES.from(random), random.nextBoolean() ? NODES.from(random) : null);
+        return new Target(
+                NODES.generate(random), random.nextBoolean() ? NODES.generate(random) : null);
     }
 
     static Siblings siblings(SplittableGenerator random) {
         CausalContext context = CausalContext.EMPTY;
         List<Sibling> values = new ArrayList<>();
-        for (Dot dot : Gen.lists(DOTS, 0, 5).from(random)) {
+        for (Dot dot : Gen.lists(DOTS, 0, 5).generate(random)) {
             if (!context.covers(dot)) {
-                values.add(new Sibling(dot, random.nextLong(), VALUES.from(random)));
+                values.add(new Sibling(dot, random.nextLong(), VALUES.generate(random)));
             }
-            context = random.nextBoolean() ? context.withSingle(dot) : context.withVector(dot);
+            context = random.nextBoolean() ? context.withSingleDot(dot) : context.withAllUpTo(dot);
         }
-        return Siblings.of(context.join(CONTEXTS.from(random)), values);
+        return Siblings.of(context.join(CONTEXTS.generate(random)), values);
     }
 
-    private static ReplicaCount required(int n, SplittableGenerator random) {
+    private static ReplicaCount quorumSize(int n, SplittableGenerator random) {
         return random.nextBoolean()
                 ? new ReplicaCount.Exactly(random.nextInt(1, n + 1))
-                : Gen.oneOf(List.<ReplicaCount>of(ReplicaCount.Word.values())).from(random);
+                : Gen.oneOf(List.<ReplicaCount>of(ReplicaCount.Symbolic.values())).generate(random);
     }
 
-    private static SiblingsDelta delta(Siblings outline, SplittableGenerator random) {
+    private static SiblingsDelta delta(Siblings siblings, SplittableGenerator random) {
         BitSet omitted = new BitSet();
-        for (int i = 0; i < outline.values().size(); i++) {
+        for (int i = 0; i < siblings.values().size(); i++) {
             omitted.set(i, random.nextBoolean());
         }
-        return new SiblingsDelta(outline, omitted);
+        return new SiblingsDelta(siblings, omitted);
     }
 
     private static ReadRange range(long id, Epoch epoch, SplittableGenerator random) {
@@ -339,9 +352,9 @@ final class MessageExamples {
                 new KeyRange(
                         "b@",
                         PartitionId.of(random.nextInt(4_096)),
-                        Gen.bytes(0, 9).from(random),
-                        random.nextBoolean() ? KEYS.from(random) : null,
-                        random.nextBoolean() ? KEYS.from(random) : null,
+                        Gen.bytes(0, 9).generate(random),
+                        random.nextBoolean() ? KEYS.generate(random) : null,
+                        random.nextBoolean() ? KEYS.generate(random) : null,
                         random.nextBoolean());
         return new ReadRange(
                 id,
@@ -359,10 +372,10 @@ final class MessageExamples {
     private static PeerReply rangePage(long id, Epoch epoch, SplittableGenerator random) {
         RangeRow row =
                 new RangeRow(
-                        KEYS.from(random),
+                        KEYS.generate(random),
                         random.nextBoolean() ? new Stamp(1, 2, random.nextLong()) : null,
                         random.nextBoolean() ? siblings(random) : null,
-                        VALUES.from(random) instanceof Content content
+                        VALUES.generate(random) instanceof Content content
                                 ? new StrongOutcome.Found(new Version(1, 2), content)
                                 : null);
         return new PeerReply.RangePage(

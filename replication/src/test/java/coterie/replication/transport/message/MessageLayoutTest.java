@@ -25,7 +25,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.storage.Change;
 import coterie.storage.KeyRange;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Stamp;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -53,7 +53,7 @@ class MessageLayoutTest {
 
     private static final long ID = 0x0102;
     private static final Epoch EPOCH = new Epoch(5);
-    private static final String HEAD = "0000000000000102" + "0000000000000005";
+    private static final String HEADER = "0000000000000102" + "0000000000000005";
     private static final Key KEY = Key.of("cities", "ö".getBytes(UTF_8));
     private static final String KEY_BYTES = "06" + "636974696573" + "02" + "c3b6";
     private static final Dot DOT = new Dot(new Actor(0xA1, 3), 7);
@@ -85,25 +85,25 @@ class MessageLayoutTest {
     }
 
     private static void assertLayout(WriteOutcome outcome, String hex) {
-        assertLayout(new PeerReply.Forwarded(ID, EPOCH, outcome), "83" + HEAD + hex);
+        assertLayout(new PeerReply.ForwardReply(ID, EPOCH, outcome), "83" + HEADER + hex);
     }
 
     @Test
-    void layOutRequests() {
+    void encodesReadAndReplicateRequests() {
         assertLayout(
                 new PeerRequest.Read(ID, EPOCH, KEY, 3, 2, false),
-                "01" + HEAD + KEY_BYTES + "03" + "02" + "00");
+                "01" + HEADER + KEY_BYTES + "03" + "02" + "00");
         assertLayout(
                 new PeerRequest.Read(ID, EPOCH, KEY, 1, 1, true),
-                "01" + HEAD + KEY_BYTES + "01" + "01" + "01");
+                "01" + HEADER + KEY_BYTES + "01" + "01" + "01");
         assertLayout(
                 new WriteRequest.Replicate(
-                        ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), null, 2_000),
-                "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "00" + SIBLINGS_BYTES);
+                        ID, EPOCH, KEY, new ReplicatedRecord(SIBLINGS, 3), null, 2_000),
+                "02" + HEADER + KEY_BYTES + "03" + "000007d0" + "00" + SIBLINGS_BYTES);
         assertLayout(
                 new WriteRequest.Replicate(
-                        ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
-                "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "01" + "026e32" + SIBLINGS_BYTES);
+                        ID, EPOCH, KEY, new ReplicatedRecord(SIBLINGS, 3), N2, 2_000),
+                "02" + HEADER + KEY_BYTES + "03" + "000007d0" + "01" + "026e32" + SIBLINGS_BYTES);
         assertLayout(
                 new WriteRequest.ReplicateDelta(
                         ID,
@@ -112,11 +112,11 @@ class MessageLayoutTest {
                         new SiblingsDelta(SIBLINGS, BitSet.valueOf(new byte[] {1})),
                         3,
                         2_000),
-                "0b" + HEAD + KEY_BYTES + "03" + "000007d0" + "0101" + SIBLINGS_BYTES);
+                "0b" + HEADER + KEY_BYTES + "03" + "000007d0" + "0101" + SIBLINGS_BYTES);
     }
 
     @Test
-    void layOutForwardedAndFurtherRequests() {
+    void encodesForwardedWritesAndHintDeliveries() {
         assertLayout(
                 new WriteRequest.ForwardWrite(
                         ID,
@@ -126,7 +126,7 @@ class MessageLayoutTest {
                         Tombstone.TOMBSTONE,
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.SLOPPY),
                         2_000),
-                "03" + HEAD + KEY_BYTES + "03" + "03" + "02" + "000007d0" + CONTEXT_BYTES + "00");
+                "03" + HEADER + KEY_BYTES + "03" + "03" + "02" + "000007d0" + CONTEXT_BYTES + "00");
         assertLayout(
                 new WriteRequest.ForwardWrite(
                         ID,
@@ -134,9 +134,9 @@ class MessageLayoutTest {
                         KEY,
                         null,
                         Tombstone.TOMBSTONE,
-                        new QuorumSpec(3, ReplicaCount.Word.QUORUM, Quorum.Kind.STRICT),
+                        new QuorumSpec(3, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.STRICT),
                         2_000),
-                "03" + HEAD + KEY_BYTES + "00" + "03" + "81" + "000007d0" + "00");
+                "03" + HEADER + KEY_BYTES + "00" + "03" + "81" + "000007d0" + "00");
         assertLayout(
                 new WriteRequest.ForwardWrite(
                         ID,
@@ -147,7 +147,7 @@ class MessageLayoutTest {
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000),
                 "03"
-                        + HEAD
+                        + HEADER
                         + KEY_BYTES
                         + "00"
                         + "03"
@@ -169,14 +169,23 @@ class MessageLayoutTest {
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000,
                         false),
-                "03" + HEAD + KEY_BYTES + "04" + "03" + "02" + "000007d0" + "00" + "ff".repeat(8));
+                "03"
+                        + HEADER
+                        + KEY_BYTES
+                        + "04"
+                        + "03"
+                        + "02"
+                        + "000007d0"
+                        + "00"
+                        + "ff".repeat(8));
         assertLayout(
-                new WriteRequest.Deliver(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), 2_000),
-                "06" + HEAD + KEY_BYTES + "03" + "000007d0" + SIBLINGS_BYTES);
+                new WriteRequest.DeliverHint(
+                        ID, EPOCH, KEY, new ReplicatedRecord(SIBLINGS, 3), 2_000),
+                "06" + HEADER + KEY_BYTES + "03" + "000007d0" + SIBLINGS_BYTES);
     }
 
     @Test
-    void layOutRanges() {
+    void encodesRangeReads() {
         KeyRange keys =
                 new KeyRange(
                         "b@",
@@ -187,15 +196,15 @@ class MessageLayoutTest {
                         true);
         assertLayout(
                 new ReadRange(ID, EPOCH, new RangeFetch(keys, true, false, 100, 256, 3, 2)),
-                "0c" + HEAD + "1d" + "026240" + "003f" + "010101020103" + "0064000001000302");
+                "0c" + HEADER + "1d" + "026240" + "003f" + "010101020103" + "0064000001000302");
         RangeRow row = new RangeRow(new byte[] {7}, Stamp.NONE, SIBLINGS, null);
         assertLayout(
                 new PeerReply.RangePage(ID, EPOCH, List.of(row), false, true),
-                "8c" + HEAD + "02" + "01" + "0107" + "03" + "00".repeat(24) + SIBLINGS_BYTES);
+                "8c" + HEADER + "02" + "01" + "0107" + "03" + "00".repeat(24) + SIBLINGS_BYTES);
     }
 
     @Test
-    void layOutListings() {
+    void encodesListings() {
         assertLayout(
                 new PeerRequest.ListKeys(
                         ID,
@@ -206,7 +215,7 @@ class MessageLayoutTest {
                         new byte[] {1, 2},
                         100),
                 "04"
-                        + HEAD
+                        + HEADER
                         + "003f"
                         + "01"
                         + "62"
@@ -219,34 +228,34 @@ class MessageLayoutTest {
         assertLayout(
                 new PeerRequest.ListKeys(
                         ID, EPOCH, new PartitionId(63), "b", new byte[0], null, 100),
-                "04" + HEAD + "003f" + "01" + "62" + "00" + "00000064" + "00");
+                "04" + HEADER + "003f" + "01" + "62" + "00" + "00000064" + "00");
         assertLayout(
                 new PeerReply.Keys(
                         ID, EPOCH, List.of(new byte[] {5}, new byte[] {6, 7}), new byte[] {8}),
-                "84" + HEAD + "01" + "02" + "01" + "05" + "02" + "0607" + "01" + "08");
-        assertLayout(new PeerReply.Keys(ID, EPOCH, List.of(), null), "84" + HEAD + "00" + "00");
+                "84" + HEADER + "01" + "02" + "01" + "05" + "02" + "0607" + "01" + "08");
+        assertLayout(new PeerReply.Keys(ID, EPOCH, List.of(), null), "84" + HEADER + "00" + "00");
         assertLayout(
-                new PeerReply.Keys(ID, EPOCH, List.of(), null, false), "84" + HEAD + "02" + "00");
+                new PeerReply.Keys(ID, EPOCH, List.of(), null, false), "84" + HEADER + "02" + "00");
     }
 
     @Test
-    void layOutReplies() {
+    void encodesRepliesProbesAndReports() {
         assertLayout(
-                new PeerReply.ReadReply(ID, EPOCH, new SharedRecord(SIBLINGS, 3), true),
-                "81" + HEAD + "01" + "03" + SIBLINGS_BYTES);
+                new PeerReply.ReadReply(ID, EPOCH, new ReplicatedRecord(SIBLINGS, 3), true),
+                "81" + HEADER + "01" + "03" + SIBLINGS_BYTES);
         assertLayout(
-                new PeerReply.ReadReply(ID, EPOCH, new SharedRecord(Siblings.NONE, 0), false),
-                "81" + HEAD + "00" + "00" + "00000000");
-        assertLayout(new PeerReply.Stored(ID, EPOCH), "82" + HEAD);
-        assertLayout(new PeerReply.Delivered(ID, EPOCH, 7), "87" + HEAD + "00000007");
-        assertLayout(new PeerRequest.Probe(ID, EPOCH, new PartitionId(63)), "09" + HEAD + "003f");
-        assertLayout(new PeerReply.Present(ID, EPOCH), "8a" + HEAD);
-        assertLayout(new PeerRequest.ReportRequest(ID, EPOCH, "ab"), "0a" + HEAD + "026162");
-        assertLayout(new PeerReply.Reported(ID, EPOCH, "{}"), "8b" + HEAD + "027b7d");
+                new PeerReply.ReadReply(ID, EPOCH, new ReplicatedRecord(Siblings.NONE, 0), false),
+                "81" + HEADER + "00" + "00" + "00000000");
+        assertLayout(new PeerReply.Stored(ID, EPOCH), "82" + HEADER);
+        assertLayout(new PeerReply.HintDelivered(ID, EPOCH, 7), "87" + HEADER + "00000007");
+        assertLayout(new PeerRequest.Probe(ID, EPOCH, new PartitionId(63)), "09" + HEADER + "003f");
+        assertLayout(new PeerReply.Ack(ID, EPOCH), "8a" + HEADER);
+        assertLayout(new PeerRequest.ReportRequest(ID, EPOCH, "ab"), "0a" + HEADER + "026162");
+        assertLayout(new PeerReply.ReportReply(ID, EPOCH, "{}"), "8b" + HEADER + "027b7d");
     }
 
     @Test
-    void layOutGossip() {
+    void encodesGossip() {
         List<Rumour> rumours =
                 List.of(
                         Rumour.alive(N1, 200),
@@ -257,30 +266,32 @@ class MessageLayoutTest {
                         + ("00" + "026e31" + "c801")
                         + ("01" + "026e31" + "01" + "026e32")
                         + ("02" + "026e31" + "00" + "026e32");
-        assertLayout(new Gossip.Ping(ID, EPOCH, 255, rumours), "05" + HEAD + "ff" + rumourBytes);
+        assertLayout(new Gossip.Ping(ID, EPOCH, 255, rumours), "05" + HEADER + "ff" + rumourBytes);
         assertLayout(
                 new Gossip.PingRequest(ID, EPOCH, N2, rumours),
-                "07" + HEAD + "026e32" + rumourBytes);
+                "07" + HEADER + "026e32" + rumourBytes);
         assertLayout(
                 new Gossip.PushPull(ID, EPOCH, 0xD1, rumours),
-                "08" + HEAD + "00000000000000d1" + rumourBytes);
+                "08" + HEADER + "00000000000000d1" + rumourBytes);
         assertLayout(
                 new Gossip.Pong(ID, EPOCH, 1, 9, rumours),
-                "85" + HEAD + "01" + "0000000000000009" + rumourBytes);
+                "85" + HEADER + "01" + "0000000000000009" + rumourBytes);
         assertLayout(
                 new Gossip.Pong(ID, EPOCH, 0, Gossip.Pong.NO_HINT, List.of()),
-                "85" + HEAD + "00" + "ffffffffffffffff" + "00");
+                "85" + HEADER + "00" + "ffffffffffffffff" + "00");
         assertLayout(
-                new Gossip.Relayed(ID, EPOCH, true, rumours), "88" + HEAD + "01" + rumourBytes);
-        assertLayout(new Gossip.Relayed(ID, EPOCH, false, List.of()), "88" + HEAD + "00" + "00");
+                new Gossip.PingResult(ID, EPOCH, true, rumours),
+                "88" + HEADER + "01" + rumourBytes);
         assertLayout(
-                new Gossip.PushPulled(ID, EPOCH, 0xD1, rumours),
-                "89" + HEAD + "00000000000000d1" + rumourBytes);
+                new Gossip.PingResult(ID, EPOCH, false, List.of()), "88" + HEADER + "00" + "00");
+        assertLayout(
+                new Gossip.PushPullReply(ID, EPOCH, 0xD1, rumours),
+                "89" + HEADER + "00000000000000d1" + rumourBytes);
     }
 
     @Test
-    void layOutReportsOfTheRingAndLeases() {
-        String head = "0000000000000000" + "0000000000000005";
+    void encodesRingReportsAndLeaseGrants() {
+        String header = "0000000000000000" + "0000000000000005";
         String running = "002a" + "026e31" + "026e32" + "03" + "c801";
         TransferStatus transfers =
                 new TransferStatus(
@@ -290,7 +301,9 @@ class MessageLayoutTest {
                         2,
                         9,
                         1_000,
-                        List.of(new TransferStatus.Running(new PartitionId(42), N1, N2, 3, 200)));
+                        List.of(
+                                new TransferStatus.RunningTransfer(
+                                        new PartitionId(42), N1, N2, 3, 200)));
         String body =
                 "00000004"
                         + "00000003"
@@ -299,17 +312,22 @@ class MessageLayoutTest {
                         + "00000000000003e8"
                         + "01"
                         + running;
-        assertLayout(new RingReport(0xAB, transfers), "a1" + head + "00000000000000ab" + body);
+        assertLayout(new RingReport(0xAB, transfers), "a1" + header + "00000000000000ab" + body);
         assertLayout(
                 new RingReport(0xAB, transfers, 1L << 40, Value.NO_TIME),
-                "a1" + head + "00000000000000ab" + body + "0000010000000000");
+                "a1" + header + "00000000000000ab" + body + "0000010000000000");
         assertLayout(
                 new RingReport(0xAB, transfers, Value.NO_TIME, 1L << 40),
-                "a1" + head + "00000000000000ab" + body + "8000000000000000" + "0000010000000000");
+                "a1"
+                        + header
+                        + "00000000000000ab"
+                        + body
+                        + "8000000000000000"
+                        + "0000010000000000");
         assertLayout(
                 new LeaseGrant(0xAB, true, new Epoch(4), new LogSlot(7), transfers),
                 "a2"
-                        + head
+                        + header
                         + "00000000000000ab"
                         + "01"
                         + "0000000000000004"
@@ -318,7 +336,7 @@ class MessageLayoutTest {
         assertLayout(
                 new LeaseGrant(0xAB, false, EPOCH, new LogSlot(7), TransferStatus.idle(EPOCH)),
                 "a2"
-                        + head
+                        + header
                         + "00000000000000ab"
                         + "00"
                         + "0000000000000005"
@@ -327,27 +345,29 @@ class MessageLayoutTest {
     }
 
     @Test
-    void layOutWhatIsRememberedOfLives() throws MalformedException {
-        String head = "0000000000000000" + "0000000000000005" + "00000000000000ab";
-        String marks = "0000000000000007";
+    void encodesRollbackMessagesAndDecodesTheirOldFormat() throws MalformedException {
+        String header = "0000000000000000" + "0000000000000005" + "00000000000000ab";
+        String checkpoint = "0000000000000007";
         String progress = "0000000000000008" + "0000000000000009";
-        assertLayout(new WitnessRequest(EPOCH, 0xAB, 7, 8, 9), "a3" + head + marks + progress);
-        assertLayout(new WitnessReply(EPOCH, 0xAB, 7, 8, 9), "a4" + head + marks + progress);
-        assertLayout(new PositionReport(EPOCH, 0xAB, 8, 9), "a5" + head + progress);
+        assertLayout(
+                new WitnessRequest(EPOCH, 0xAB, 7, 8, 9), "a3" + header + checkpoint + progress);
+        assertLayout(new WitnessReply(EPOCH, 0xAB, 7, 8, 9), "a4" + header + checkpoint + progress);
+        assertLayout(new PositionReport(EPOCH, 0xAB, 8, 9), "a5" + header + progress);
 
-        assertThat(decoded("a3" + head + marks))
+        assertThat(decoded("a3" + header + checkpoint))
                 .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 0, 0));
-        assertThat(decoded("a4" + head + marks))
-                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.NO_POSITIONS, 0));
+        assertThat(decoded("a4" + header + checkpoint))
+                .isEqualTo(
+                        new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.POSITION_NOT_SUPPORTED, 0));
     }
 
     private static Message decoded(String hex) throws MalformedException {
         byte[] bytes = HexFormat.of().parseHex(hex);
-        return ((MessageCodec.Known) MessageCodec.decode(bytes, 0, bytes.length)).message();
+        return ((MessageCodec.KnownMessage) MessageCodec.decode(bytes, 0, bytes.length)).message();
     }
 
     @Test
-    void layOutRefusals() {
+    void encodesRejections() {
         List<String> codes = List.of("00", "01", "02", "03", "04", "05", "06", "07");
         List<PeerReply.Reason> reasons =
                 List.of(
@@ -362,12 +382,12 @@ class MessageLayoutTest {
         assertThat(reasons).containsExactly(PeerReply.Reason.values());
         for (int i = 0; i < reasons.size(); i++) {
             assertLayout(
-                    new PeerReply.Refused(ID, EPOCH, reasons.get(i)), "86" + HEAD + codes.get(i));
+                    new PeerReply.Refused(ID, EPOCH, reasons.get(i)), "86" + HEADER + codes.get(i));
         }
     }
 
     @Test
-    void layOutTheOutcomesOfForwardedWrites() {
+    void encodesOutcomesOfForwardedWrites() {
         assertLayout(
                 new WriteOutcome.Written(
                         CONTEXT,
@@ -395,12 +415,12 @@ class MessageLayoutTest {
                         + "0000000000000005"
                         + "01"
                         + "00026e31");
-        assertLayout(new WriteOutcome.Refused(new Change.TooManySiblings(100)), "01" + "00000064");
+        assertLayout(new WriteOutcome.Rejected(new Change.TooManySiblings(100)), "01" + "00000064");
         assertLayout(
-                new WriteOutcome.Refused(new Change.SiblingsTooLarge(1L << 33)),
+                new WriteOutcome.Rejected(new Change.SiblingsTooLarge(1L << 33)),
                 "02" + "0000000200000000");
         assertLayout(
-                new WriteOutcome.Refused(new Change.UnknownDots(9)), "03" + "0000000000000009");
+                new WriteOutcome.Rejected(new Change.UnissuedDot(9)), "03" + "0000000000000009");
         assertLayout(
                 new Failure.QuorumNotMet(
                         2,
@@ -422,7 +442,7 @@ class MessageLayoutTest {
     }
 
     @Test
-    void keepTheOrderOfWhatGoesByNumber() {
+    void enumsEncodedByOrdinalKeepTheirOrder() {
         assertThat(ReplicaState.values())
                 .containsExactly(
                         ReplicaState.OK,
@@ -441,7 +461,7 @@ class MessageLayoutTest {
     }
 
     @Test
-    void aForwardedMapUpdateIsAValueWithAMarkerAsItsContentType() {
+    void encodesForwardedMapUpdateAsValueWithReservedContentType() {
         MapUpdate update =
                 new MapUpdate(
                         List.of(
@@ -467,6 +487,6 @@ class MessageLayoutTest {
                         quorum,
                         2_000,
                         false),
-                "03" + HEAD + KEY_BYTES + "000302" + "000007d0" + "01" + contentType + content);
+                "03" + HEADER + KEY_BYTES + "000302" + "000007d0" + "01" + contentType + content);
     }
 }

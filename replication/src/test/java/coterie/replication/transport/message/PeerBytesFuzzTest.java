@@ -53,26 +53,26 @@ class PeerBytesFuzzTest {
                     new Command.AddCredential(
                             new Credential("a", "h", List.of(Grant.parse("admin")))));
 
-    private static void fuzz(byte[] sound, Fuzz.Parser<byte[]> parser) {
-        Fuzz.bytes(_ -> sound, parser, MalformedException.class);
+    private static void fuzz(byte[] validInput, Fuzz.Parser<byte[]> parser) {
+        Fuzz.bytes(_ -> validInput, parser, MalformedException.class);
     }
 
     @Test
-    void messagesAreReadOrRejected() {
-        Gen<byte[]> sound =
+    void fuzzedMessageIsDecodedOrRejected() {
+        Gen<byte[]> validInput =
                 MessageExamples.ALL.map(message -> {
                     Output out = new Output();
                     MessageCodec.encode(message, out);
                     return out.toBytes();
                 });
         Fuzz.bytes(
-                sound,
+                validInput,
                 bytes -> MessageCodec.decode(bytes, 0, bytes.length),
                 MalformedException.class);
     }
 
     @Test
-    void whatIsAgreedOnIsReadOrRejected() {
+    void fuzzedMetadataIsDecodedOrRejected() {
         ClusterMetadata state = ClusterMetadata.initial(Ring.initial(List.of(Member.of(N1)), 2));
         for (Command command : COMMANDS) {
             state = state.apply(command).state();
@@ -85,9 +85,9 @@ class PeerBytesFuzzTest {
                 MalformedException.class);
         fuzz(MetadataCodec.encode(state), MetadataCodec::decodeState);
         fuzz(
-                DurableStateCodec.encode(PaxosLog.begin(log, new SplittableRandom(1))),
+                DurableStateCodec.encode(PaxosLog.initialState(log, new SplittableRandom(1))),
                 DurableStateCodec::decode);
-        fuzz(JoinCodec.encode(new JoinResponse.Joined(ID, log)), JoinCodec::decodeAnswer);
+        fuzz(JoinCodec.encode(new JoinResponse.Joined(ID, log)), JoinCodec::decodeResponse);
         fuzz(
                 JoinCodec.encode(new JoinRequest(N2, ADDRESS, N1, ID, JoinCodec.formats())),
                 JoinCodec::decodeRequest);

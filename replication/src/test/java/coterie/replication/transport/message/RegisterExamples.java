@@ -35,21 +35,21 @@ final class RegisterExamples {
 
     private static final Gen<Key> KEYS =
             Gen.texts("aZ09._-", 1, Key.MAX_BUCKET_LENGTH - 1)
-                    .flatMap(name -> Gen.oneOf(List.of(name, Key.OWN_BUCKET + name)))
+                    .flatMap(name -> Gen.oneOf(List.of(name, Key.INTERNAL_BUCKET_PREFIX + name)))
                     .flatMap(bucket -> Gen.bytes(1, 40).map(bytes -> Key.of(bucket, bytes)));
 
     private static final Gen<byte[]> BYTES = Gen.bytes(0, 300);
 
-    private static final Gen<String> LOCKS = Gen.texts("aZ09._-", 1, 64);
+    private static final Gen<String> NAMES = Gen.texts("aZ09._-", 1, 64);
 
     private RegisterExamples() {}
 
-    private static long positive(SplittableGenerator random) {
+    private static long nonNegative(SplittableGenerator random) {
         return random.nextLong() >>> random.nextInt(1, Long.SIZE);
     }
 
     private static Ballot ballot(SplittableGenerator random) {
-        return new Ballot(positive(random), positive(random), positive(random));
+        return new Ballot(nonNegative(random), nonNegative(random), nonNegative(random));
     }
 
     private static Version version(SplittableGenerator random) {
@@ -59,42 +59,44 @@ final class RegisterExamples {
     private static Content content(SplittableGenerator random) {
         return new Content(
                 "text/plain",
-                BYTES.from(random),
+                BYTES.generate(random),
                 random.nextBoolean() ? Value.NEVER : random.nextLong(Value.MAX_EXPIRY_MILLIS));
     }
 
-    private static @Nullable Content maybe(SplittableGenerator random) {
+    private static @Nullable Content optionalContent(SplittableGenerator random) {
         return random.nextBoolean() ? content(random) : null;
     }
 
-    private static @Nullable FencingToken fence(SplittableGenerator random) {
-        return random.nextBoolean() ? new FencingToken(LOCKS.from(random), positive(random)) : null;
+    private static @Nullable FencingToken optionalFencingToken(SplittableGenerator random) {
+        return random.nextBoolean()
+                ? new FencingToken(NAMES.generate(random), nonNegative(random))
+                : null;
     }
 
     private static RegisterState state(SplittableGenerator random) {
-        List<RecentWrites.Run> runs =
+        List<RecentWrites.VersionRange> ranges =
                 Stream.generate(() ->
-                                new RecentWrites.Run(
+                                new RecentWrites.VersionRange(
                                         ballot(random),
                                         random.nextLong(),
-                                        positive(random),
-                                        positive(random)))
+                                        nonNegative(random),
+                                        nonNegative(random)))
                         .limit(random.nextInt(5))
                         .toList();
         return new RegisterState(
                 random.nextBoolean() ? version(random) : null,
-                maybe(random),
-                fence(random),
-                new RecentWrites(runs, ballot(random)),
+                optionalContent(random),
+                optionalFencingToken(random),
+                new RecentWrites(ranges, ballot(random)),
                 random.nextBoolean() ? Receipts.NONE : receipts(random),
                 random.nextBoolean() ? null : intent(random));
     }
 
     private static Intent intent(SplittableGenerator random) {
         return new Intent(
-                LOCKS.from(random),
+                NAMES.generate(random),
                 version(random),
-                random.nextInt(3) == 0 ? Tombstone.TOMBSTONE : maybe(random));
+                random.nextInt(3) == 0 ? Tombstone.TOMBSTONE : optionalContent(random));
     }
 
     private static Receipts receipts(SplittableGenerator random) {
@@ -108,22 +110,24 @@ final class RegisterExamples {
     private static AcceptorRequest request(SplittableGenerator random) {
         return switch (random.nextInt(6)) {
             case 0 ->
-                    random.nextBoolean() ? AcceptorRequest.Read.READ : AcceptorRequest.Read.OUTLINE;
+                    random.nextBoolean()
+                            ? AcceptorRequest.Read.READ
+                            : AcceptorRequest.Read.WITHOUT_VALUE;
             case 1 -> new AcceptorRequest.Prepare(ballot(random));
             case 2 -> new AcceptorRequest.Copy(ballot(random), state(random));
-            case 3 -> new AcceptorRequest.Hold(ballot(random));
-            case 4 -> new AcceptorRequest.Drop(ballot(random));
+            case 3 -> new AcceptorRequest.CheckTombstone(ballot(random));
+            case 4 -> new AcceptorRequest.PurgeTombstone(ballot(random));
             default -> new AcceptorRequest.Accept(ballot(random), state(random), ballot(random));
         };
     }
 
-    private static AcceptorReply answer(SplittableGenerator random) {
+    private static AcceptorReply reply(SplittableGenerator random) {
         return switch (random.nextInt(4)) {
             case 0 -> new AcceptorReply.Voted(random.nextBoolean());
             case 1 -> new AcceptorReply.Refused(ballot(random));
-            case 2 -> new AcceptorReply.Holds(random.nextBoolean());
+            case 2 -> new AcceptorReply.Confirmation(random.nextBoolean());
             default ->
-                    new AcceptorReply.Known(
+                    new AcceptorReply.CurrentState(
                             ballot(random),
                             random.nextBoolean(),
                             random.nextBoolean(),
@@ -139,17 +143,18 @@ final class RegisterExamples {
                     case 2 -> new Condition.Unchanged(version(random));
                     default -> null;
                 };
-        String id = random.nextBoolean() ? LOCKS.from(random) : null;
+        String id = random.nextBoolean() ? NAMES.generate(random) : null;
         if (condition == null) {
             return random.nextBoolean() ? StrongRequest.Read.READ : StrongRequest.Inspect.INSPECT;
         }
         return switch (random.nextInt(3)) {
-            case 0 -> new StrongRequest.Intend(intent(random), condition);
-            case 1 -> new StrongRequest.Resolve(version(random), random.nextBoolean());
+            case 0 -> new StrongRequest.PlaceIntent(intent(random), condition);
+            case 1 -> new StrongRequest.ResolveIntent(version(random), random.nextBoolean());
             default ->
                     new Change(
                             condition,
-                            Objects.requireNonNullElse(maybe(random), Tombstone.TOMBSTONE),
+                            Objects.requireNonNullElse(
+                                    optionalContent(random), Tombstone.TOMBSTONE),
                             id,
                             "30m");
         };
@@ -168,11 +173,11 @@ final class RegisterExamples {
                             random.nextBoolean() ? version(random) : null);
             case 4 ->
                     new StrongOutcome.Fenced(
-                            new FencingToken(LOCKS.from(random), positive(random)));
+                            new FencingToken(NAMES.generate(random), nonNegative(random)));
             case 5 ->
                     new StrongOutcome.Unresolved(
                             state(random), new Epoch(1 + random.nextInt(1_000)));
-            case 6 -> new Failure.Contended(KEYS.from(random));
+            case 6 -> new Failure.Contended(KEYS.generate(random));
             default -> new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
         };
     }
@@ -185,23 +190,23 @@ final class RegisterExamples {
                             id,
                             epoch,
                             PartitionId.of(7),
-                            new TreeMap<>(Map.of(KEYS.from(random), ballot(random))));
-            case 9 -> new RegisterReply.Behind(id, epoch, List.of(KEYS.from(random)));
+                            new TreeMap<>(Map.of(KEYS.generate(random), ballot(random))));
+            case 9 -> new RegisterReply.StaleKeys(id, epoch, List.of(KEYS.generate(random)));
             case 6 ->
                     new RegisterRequest.ListRegisters(
                             new PeerRequest.ListKeys(
                                     id,
                                     epoch,
                                     PartitionId.of(random.nextInt(4_096)),
-                                    KEYS.from(random).bucket(),
-                                    BYTES.from(random),
-                                    random.nextBoolean() ? BYTES.from(random) : null,
+                                    KEYS.generate(random).bucket(),
+                                    BYTES.generate(random),
+                                    random.nextBoolean() ? BYTES.generate(random) : null,
                                     random.nextInt(Integer.MAX_VALUE)));
             case 7 -> {
                 List<RegisterReply.Listed.Entry> entries =
                         Stream.generate(() ->
                                         new RegisterReply.Listed.Entry(
-                                                KEYS.from(random).bytes(),
+                                                KEYS.generate(random).bytes(),
                                                 ballot(random),
                                                 random.nextBoolean()))
                                 .limit(random.nextInt(5))
@@ -214,31 +219,31 @@ final class RegisterExamples {
                             id,
                             epoch,
                             PartitionId.of(random.nextInt(4_096)),
-                            random.nextBoolean() ? KEYS.from(random) : null,
+                            random.nextBoolean() ? KEYS.generate(random) : null,
                             random.nextBoolean());
             case 5 ->
                     new RegisterReply.Registers(
                             id,
                             epoch,
                             List.of(
-                                    new RegisterReply.Registers.Held(
-                                            KEYS.from(random),
+                                    new RegisterReply.Registers.RegisterCopy(
+                                            KEYS.generate(random),
                                             new AcceptorRequest.Copy(
                                                     ballot(random), state(random)))),
-                            random.nextBoolean() ? KEYS.from(random) : null);
+                            random.nextBoolean() ? KEYS.generate(random) : null);
             case 0 ->
-                    new RegisterRequest.Ask(
-                            id, epoch, KEYS.from(random), request(random), timeoutMillis);
+                    new RegisterRequest.AcceptorCall(
+                            id, epoch, KEYS.generate(random), request(random), timeoutMillis);
             case 1 ->
                     new RegisterRequest.Propose(
                             id,
                             epoch,
-                            KEYS.from(random),
+                            KEYS.generate(random),
                             action(random),
-                            fence(random),
+                            optionalFencingToken(random),
                             timeoutMillis,
                             random.nextBoolean());
-            case 2 -> new RegisterReply.AcceptorResponse(id, epoch, answer(random));
+            case 2 -> new RegisterReply.AcceptorResponse(id, epoch, reply(random));
             default -> new RegisterReply.ProposeReply(id, epoch, outcome(random));
         };
     }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class RegisterLayoutTest {
 
     private static final Epoch EPOCH = new Epoch(5);
-    private static final String HEAD = "0000000000000102" + "0000000000000005";
+    private static final String HEADER = "0000000000000102" + "0000000000000005";
     private static final Key KEY = Key.of("b", "k".getBytes(UTF_8));
     private static final String KEY_BYTES = "0162" + "016b";
     private static final Ballot BALLOT = new Ballot(5, 300, 0xA1);
@@ -43,20 +43,21 @@ class RegisterLayoutTest {
     private static final String VERSION_BYTES = "00000000000000b2" + "07";
     private static final Content CONTENT = new Content("t", "v".getBytes(UTF_8));
     private static final String CONTENT_BYTES = "01" + "0174" + "0176";
-    private static final FencingToken FENCE = new FencingToken("l", 300);
-    private static final String FENCE_BYTES = "016c" + "ac02";
+    private static final FencingToken TOKEN = new FencingToken("l", 300);
+    private static final String TOKEN_BYTES = "016c" + "ac02";
     private static final RegisterState STATE =
             new RegisterState(
                     VERSION,
                     CONTENT,
-                    FENCE,
+                    TOKEN,
                     new RecentWrites(
-                            List.of(new RecentWrites.Run(BALLOT, 0xB2, 6, 7)), Ballot.NONE));
+                            List.of(new RecentWrites.VersionRange(BALLOT, 0xB2, 6, 7)),
+                            Ballot.NONE));
     private static final String STATE_BYTES =
             "01"
                     + VERSION_BYTES
                     + CONTENT_BYTES
-                    + FENCE_BYTES
+                    + TOKEN_BYTES
                     + ("00" + "00" + "0000000000000000")
                     + ("01" + BALLOT_BYTES + "00000000000000b2" + "06" + "07");
 
@@ -67,140 +68,142 @@ class RegisterLayoutTest {
     }
 
     @Test
-    void layOutRequests() {
-        String head = "20" + HEAD + KEY_BYTES + "000003e8";
+    void encodesAcceptorRequests() {
+        String header = "20" + HEADER + KEY_BYTES + "000003e8";
         assertLayout(
-                new RegisterRequest.Ask(0x102, EPOCH, KEY, AcceptorRequest.Read.READ, 1_000),
-                head + "00");
+                new RegisterRequest.AcceptorCall(
+                        0x102, EPOCH, KEY, AcceptorRequest.Read.READ, 1_000),
+                header + "00");
         assertLayout(
-                new RegisterRequest.Ask(
+                new RegisterRequest.AcceptorCall(
                         0x102, EPOCH, KEY, new AcceptorRequest.Prepare(BALLOT), 1_000),
-                head + "01" + BALLOT_BYTES);
+                header + "01" + BALLOT_BYTES);
         assertLayout(
-                new RegisterRequest.Ask(
+                new RegisterRequest.AcceptorCall(
                         0x102,
                         EPOCH,
                         KEY,
                         new AcceptorRequest.Accept(BALLOT, STATE, BALLOT),
                         1_000),
-                head + "02" + BALLOT_BYTES + STATE_BYTES + BALLOT_BYTES);
+                header + "02" + BALLOT_BYTES + STATE_BYTES + BALLOT_BYTES);
     }
 
     @Test
-    void layOutAnswers() {
+    void encodesAcceptorReplies() {
         assertLayout(
                 new RegisterReply.AcceptorResponse(
-                        0x102, EPOCH, new AcceptorReply.Known(BALLOT, true, true, STATE)),
-                "b0" + HEAD + "00" + "03" + BALLOT_BYTES + STATE_BYTES);
+                        0x102, EPOCH, new AcceptorReply.CurrentState(BALLOT, true, true, STATE)),
+                "b0" + HEADER + "00" + "03" + BALLOT_BYTES + STATE_BYTES);
         assertLayout(
                 new RegisterReply.AcceptorResponse(0x102, EPOCH, new AcceptorReply.Voted(true)),
-                "b0" + HEAD + "01" + "01");
+                "b0" + HEADER + "01" + "01");
         assertLayout(
                 new RegisterReply.AcceptorResponse(0x102, EPOCH, new AcceptorReply.Refused(BALLOT)),
-                "b0" + HEAD + "02" + BALLOT_BYTES);
+                "b0" + HEADER + "02" + BALLOT_BYTES);
     }
 
     @Test
-    void layOutWhatIsHandedOver() {
+    void encodesForwardedRequestsAndTheirReplies() {
         Change change = new Change(new Condition.Unchanged(VERSION), CONTENT, "i");
         assertLayout(
-                new RegisterRequest.Propose(0x102, EPOCH, KEY, change, FENCE, 1_000, false),
+                new RegisterRequest.Propose(0x102, EPOCH, KEY, change, TOKEN, 1_000, false),
                 "21"
-                        + (HEAD + KEY_BYTES + "000003e8")
-                        + ("0103" + VERSION_BYTES + CONTENT_BYTES + "0169" + FENCE_BYTES + "00"));
+                        + (HEADER + KEY_BYTES + "000003e8")
+                        + ("0103" + VERSION_BYTES + CONTENT_BYTES + "0169" + TOKEN_BYTES + "00"));
         assertLayout(
                 new RegisterRequest.Propose(
                         0x102, EPOCH, KEY, StrongRequest.Read.READ, null, 1_000, false),
-                "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00" + "00");
+                "21" + HEADER + KEY_BYTES + "000003e8" + "00" + "00" + "00");
         assertLayout(
                 new RegisterReply.ProposeReply(0x102, EPOCH, new StrongOutcome.Changed(VERSION)),
-                "b1" + HEAD + "02" + "01" + VERSION_BYTES);
+                "b1" + HEADER + "02" + "01" + VERSION_BYTES);
         assertLayout(
-                new RegisterReply.ProposeReply(0x102, EPOCH, new StrongOutcome.Fenced(FENCE)),
-                "b1" + HEAD + "05" + FENCE_BYTES);
+                new RegisterReply.ProposeReply(0x102, EPOCH, new StrongOutcome.Fenced(TOKEN)),
+                "b1" + HEADER + "05" + TOKEN_BYTES);
     }
 
     @Test
-    void layOutListings() {
-        byte[] k = "k".getBytes(UTF_8);
+    void encodesListings() {
+        byte[] keyBytes = "k".getBytes(UTF_8);
         assertLayout(
                 new RegisterRequest.ListRegisters(
                         new PeerRequest.ListKeys(
-                                0x102, EPOCH, new PartitionId(63), "b", k, k, 100)),
-                "23" + HEAD + "003f" + "0162" + "01" + "00000064" + "016b" + "016b");
+                                0x102, EPOCH, new PartitionId(63), "b", keyBytes, keyBytes, 100)),
+                "23" + HEADER + "003f" + "0162" + "01" + "00000064" + "016b" + "016b");
         assertLayout(
                 new RegisterReply.Listed(
                         0x102,
                         EPOCH,
                         List.of(
-                                new RegisterReply.Listed.Entry(k, BALLOT, true),
-                                new RegisterReply.Listed.Entry(k, BALLOT, false)),
+                                new RegisterReply.Listed.Entry(keyBytes, BALLOT, true),
+                                new RegisterReply.Listed.Entry(keyBytes, BALLOT, false)),
                         true),
-                "b3" + HEAD + "01" + "02" + "016b01" + BALLOT_BYTES + "016b00" + BALLOT_BYTES);
+                "b3" + HEADER + "01" + "02" + "016b01" + BALLOT_BYTES + "016b00" + BALLOT_BYTES);
         assertLayout(
-                new RegisterReply.Listed(0x102, EPOCH, List.of(), false), "b3" + HEAD + "0000");
+                new RegisterReply.Listed(0x102, EPOCH, List.of(), false), "b3" + HEADER + "0000");
     }
 
     @Test
-    void whatIsToFollowNoRegisterIsRejected() {
-        byte[] frame = HexFormat.of().parseHex("b3" + HEAD + "0100");
+    void emptyListingPageWithHasMoreIsRejected() {
+        byte[] frame = HexFormat.of().parseHex("b3" + HEADER + "0100");
         assertThatThrownBy(() -> MessageCodec.decode(frame, 0, frame.length))
                 .isInstanceOf(MalformedException.class);
     }
 
     @Test
-    void layOutComparisons() {
+    void encodesBallotComparisons() {
         assertLayout(
                 new RegisterRequest.Compare(
                         0x102, EPOCH, new PartitionId(63), new TreeMap<>(Map.of(KEY, BALLOT))),
-                "24" + HEAD + "003f" + "01" + KEY_BYTES + BALLOT_BYTES);
+                "24" + HEADER + "003f" + "01" + KEY_BYTES + BALLOT_BYTES);
         assertLayout(
-                new RegisterReply.Behind(0x102, EPOCH, List.of(KEY)),
-                "b4" + HEAD + "01" + KEY_BYTES);
+                new RegisterReply.StaleKeys(0x102, EPOCH, List.of(KEY)),
+                "b4" + HEADER + "01" + KEY_BYTES);
     }
 
     @Test
-    void layOutReceipts() {
+    void encodesReceipts() {
         Receipts.Receipt receipt =
                 new Receipts.Receipt(new RequestId(1, 2, 3), BALLOT, true, VERSION);
         RegisterState state =
                 new RegisterState(
                         VERSION,
                         CONTENT,
-                        FENCE,
-                        STATE.memory(),
+                        TOKEN,
+                        STATE.recentWrites(),
                         new Receipts(List.of(receipt), BALLOT),
                         null);
         String id = "0000000000000001" + "0000000000000002" + "0000000000000003";
         assertLayout(
                 new RegisterReply.AcceptorResponse(
-                        0x102, EPOCH, new AcceptorReply.Known(BALLOT, true, true, state)),
-                ("b0" + HEAD + "0003" + BALLOT_BYTES)
+                        0x102, EPOCH, new AcceptorReply.CurrentState(BALLOT, true, true, state)),
+                ("b0" + HEADER + "0003" + BALLOT_BYTES)
                         + ("05" + STATE_BYTES.substring(2))
                         + (BALLOT_BYTES + "01" + "03" + id + BALLOT_BYTES + VERSION_BYTES));
     }
 
     @Test
-    void layOutTheStepsOfTransactions() {
+    void encodesTransactionSteps() {
         Intent intent = new Intent("i", VERSION, CONTENT);
         String intentBytes = "0169" + VERSION_BYTES + "01" + CONTENT_BYTES;
         Map<StrongRequest.Action, String> steps =
                 Map.of(
-                        new StrongRequest.Intend(intent, Condition.Absent.ABSENT),
+                        new StrongRequest.PlaceIntent(intent, Condition.Absent.ABSENT),
                         "02" + intentBytes + "02",
-                        new StrongRequest.Resolve(VERSION, true),
+                        new StrongRequest.ResolveIntent(VERSION, true),
                         "03" + VERSION_BYTES + "01",
                         StrongRequest.Inspect.INSPECT,
                         "04");
         steps.forEach((step, bytes) ->
                 assertLayout(
                         new RegisterRequest.Propose(0x102, EPOCH, KEY, step, null, 1_000, false),
-                        "21" + HEAD + KEY_BYTES + "000003e8" + bytes + "00" + "00"));
-        RegisterState held =
-                new RegisterState(VERSION, CONTENT, FENCE, STATE.memory(), Receipts.NONE, intent);
+                        "21" + HEADER + KEY_BYTES + "000003e8" + bytes + "00" + "00"));
+        RegisterState stateWithIntent =
+                new RegisterState(
+                        VERSION, CONTENT, TOKEN, STATE.recentWrites(), Receipts.NONE, intent);
         assertLayout(
                 new RegisterReply.ProposeReply(
-                        0x102, EPOCH, new StrongOutcome.Unresolved(held, EPOCH)),
-                "b1" + HEAD + "07" + "09" + STATE_BYTES.substring(2) + intentBytes + "05");
+                        0x102, EPOCH, new StrongOutcome.Unresolved(stateWithIntent, EPOCH)),
+                "b1" + HEADER + "07" + "09" + STATE_BYTES.substring(2) + intentBytes + "05");
     }
 }

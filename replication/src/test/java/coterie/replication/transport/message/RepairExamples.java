@@ -6,9 +6,9 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Purge;
-import coterie.storage.SharedRecord;
-import coterie.storage.map.TotalVersion;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.map.CounterSubtotalVersion;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
@@ -30,11 +30,11 @@ final class RepairExamples {
     private static final Gen<ExpectedVersion> VERSIONS =
             KEYS.flatMap(key -> DIGESTS.map(digest -> new ExpectedVersion(key, digest)));
 
-    private static final Gen<RepairReply.Copy> COPIES =
+    private static final Gen<RepairReply.RecordCopy> COPIES =
             random ->
-                    new RepairReply.Copy(
-                            KEYS.from(random),
-                            new SharedRecord(
+                    new RepairReply.RecordCopy(
+                            KEYS.generate(random),
+                            new ReplicatedRecord(
                                     MessageExamples.siblings(random), random.nextInt(1, 10)));
 
     private static final Gen<CausalContext> CONTEXTS =
@@ -43,39 +43,39 @@ final class RepairExamples {
                             ? CausalContext.EMPTY
                             : MessageExamples.siblings(random).context();
 
-    private static final Gen<Purge> COLLECTS =
-            random -> new Purge(VERSIONS.from(random), CONTEXTS.from(random));
+    private static final Gen<Purge> PURGES =
+            random -> new Purge(VERSIONS.generate(random), CONTEXTS.generate(random));
 
     private RepairExamples() {}
 
     static RepairRequest<?> request(long id, Epoch epoch, SplittableGenerator random) {
         PartitionId partition = PartitionId.of(random.nextInt(4_096));
-        int copies = random.nextInt(1, 10);
+        int replicaCount = random.nextInt(1, 10);
         int splits = random.nextBoolean() ? 0 : random.nextInt(TreeShape.MAX_SPLITS + 1);
         int leaves = TreeShape.MAX_BASE_LEAVES << (2 * splits);
-        int first = random.nextInt(leaves);
-        int last = random.nextInt(first, leaves);
+        int firstLeaf = random.nextInt(leaves);
+        int lastLeaf = random.nextInt(firstLeaf, leaves);
         return switch (random.nextInt(8)) {
             case 0 ->
                     new RepairRequest.TreeNode(
                             id,
                             epoch,
                             partition,
-                            copies,
+                            replicaCount,
                             splits == 0 ? random.nextInt(4) : 3 + splits,
-                            first);
+                            firstLeaf);
             case 1 ->
                     new RepairRequest.LeafVersions(
                             id,
                             epoch,
                             partition,
-                            copies,
-                            new LeafRun(splits, first, last),
+                            replicaCount,
+                            new LeafSpan(splits, firstLeaf, lastLeaf),
                             optionalKey(random),
                             random.nextInt(1, RepairRequest.MAX_VERSIONS + 1));
             case 2 ->
                     new RepairRequest.RehashLeaves(
-                            id, epoch, partition, new LeafRun(splits, first, last));
+                            id, epoch, partition, new LeafSpan(splits, firstLeaf, lastLeaf));
             case 3 ->
                     new RepairRequest.VerifiedWithAll(
                             id, epoch, partition, random.nextInt(Integer.MAX_VALUE));
@@ -84,27 +84,27 @@ final class RepairExamples {
                             id,
                             epoch,
                             partition,
-                            copies,
-                            random.nextInt(copies, 10),
+                            replicaCount,
+                            random.nextInt(replicaCount, 10),
                             optionalKey(random));
             case 7 ->
                     new RepairRequest.FoldTotals(
                             id,
                             epoch,
                             partition,
-                            Gen.oneOf(List.of(RepairRequest.Phase.values())).from(random),
-                            VERSIONS.from(random).key());
+                            Gen.oneOf(List.of(RepairRequest.Phase.values())).generate(random),
+                            VERSIONS.generate(random).key());
             case 5 ->
                     new RepairRequest.FindMissing(
-                            id, epoch, partition, Gen.lists(VERSIONS, 0, 9).from(random));
+                            id, epoch, partition, Gen.lists(VERSIONS, 0, 9).generate(random));
             default ->
                     new RepairRequest.CollectTombstones(
                             id,
                             epoch,
                             partition,
-                            Gen.oneOf(List.of(RepairRequest.Phase.values())).from(random),
+                            Gen.oneOf(List.of(RepairRequest.Phase.values())).generate(random),
                             optionalKey(random),
-                            Gen.lists(COLLECTS, 0, 9).from(random));
+                            Gen.lists(PURGES, 0, 9).generate(random));
         };
     }
 
@@ -114,8 +114,9 @@ final class RepairExamples {
                     new RepairReply.Totals(
                             id,
                             epoch,
-                            CONTEXTS.from(random).vector().stream()
-                                    .map(dot -> new TotalVersion(dot, random.nextInt(300)))
+                            CONTEXTS.generate(random).vector().stream()
+                                    .map(dot ->
+                                            new CounterSubtotalVersion(dot, random.nextInt(300)))
                                     .toList());
             case 0 -> {
                 int children = random.nextBoolean() ? TreeShape.FAN_OUT : 0;
@@ -123,30 +124,36 @@ final class RepairExamples {
                         id,
                         epoch,
                         random.nextBoolean(),
-                        DIGESTS.from(random),
-                        Gen.lists(DIGESTS, children, children).from(random));
+                        DIGESTS.generate(random),
+                        Gen.lists(DIGESTS, children, children).generate(random));
             }
             case 1 ->
                     new RepairReply.Versions(
-                            id, epoch, Gen.lists(VERSIONS, 0, 9).from(random), optionalKey(random));
+                            id,
+                            epoch,
+                            Gen.lists(VERSIONS, 0, 9).generate(random),
+                            optionalKey(random));
             case 2 -> new RepairReply.Rehashed(id, epoch);
             case 3 -> new RepairReply.Verified(id, epoch, random.nextBoolean());
             case 4 ->
                     new RepairReply.Records(
-                            id, epoch, Gen.lists(COPIES, 0, 5).from(random), optionalKey(random));
+                            id,
+                            epoch,
+                            Gen.lists(COPIES, 0, 5).generate(random),
+                            optionalKey(random));
             case 5 ->
                     new RepairReply.Missing(
-                            id, epoch, BitSet.valueOf(Gen.bytes(0, 64).from(random)));
+                            id, epoch, BitSet.valueOf(Gen.bytes(0, 64).generate(random)));
             default ->
                     new RepairReply.Collected(
                             id,
                             epoch,
-                            BitSet.valueOf(Gen.bytes(0, 32).from(random)),
-                            Gen.lists(CONTEXTS, 0, 9).from(random));
+                            BitSet.valueOf(Gen.bytes(0, 32).generate(random)),
+                            Gen.lists(CONTEXTS, 0, 9).generate(random));
         };
     }
 
     private static @Nullable Key optionalKey(SplittableGenerator random) {
-        return random.nextBoolean() ? KEYS.from(random) : null;
+        return random.nextBoolean() ? KEYS.generate(random) : null;
     }
 }

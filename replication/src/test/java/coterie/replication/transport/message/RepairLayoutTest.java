@@ -9,10 +9,10 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Purge;
-import coterie.storage.SharedRecord;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
-import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
@@ -31,7 +31,7 @@ class RepairLayoutTest {
 
     private static final long ID = 0x0102;
     private static final Epoch EPOCH = new Epoch(5);
-    private static final String HEAD = "0000000000000102" + "0000000000000005";
+    private static final String HEADER = "0000000000000102" + "0000000000000005";
     private static final PartitionId PARTITION = new PartitionId(63);
     private static final Key KEY = Key.of("cities", "ö".getBytes(UTF_8));
     private static final String KEY_BYTES = "06" + "636974696573" + "02" + "c3b6";
@@ -40,9 +40,9 @@ class RepairLayoutTest {
     private static final String NO_SIBLINGS = "00000000";
     private static final ExpectedVersion VERSION = new ExpectedVersion(KEY, DIGEST);
 
-    private static final CausalContext IDLE =
+    private static final CausalContext PRUNABLE =
             CausalContext.of(List.of(new Dot(new Actor(0xC, 2), 5)), List.of());
-    private static final String IDLE_BYTES =
+    private static final String PRUNABLE_BYTES =
             "01" + "000000000000000c" + "02" + "01" + "0003" + "00";
 
     private static void assertLayout(Message message, String hex) {
@@ -52,21 +52,21 @@ class RepairLayoutTest {
     }
 
     @Test
-    void layOutRequests() {
+    void encodesRequests() {
         assertLayout(
                 new RepairRequest.TreeNode(ID, EPOCH, PARTITION, 2, 3, 4_095),
-                "10" + HEAD + "003f" + "02" + "03" + "0fff");
+                "10" + HEADER + "003f" + "02" + "03" + "0fff");
         assertLayout(
                 new RepairRequest.LeafVersions(
-                        ID, EPOCH, PARTITION, 2, new LeafRun(0, 7, 9), KEY, 512),
-                "11" + HEAD + "003f" + "02" + "0007" + "0009" + "0200" + "01" + KEY_BYTES);
+                        ID, EPOCH, PARTITION, 2, new LeafSpan(0, 7, 9), KEY, 512),
+                "11" + HEADER + "003f" + "02" + "0007" + "0009" + "0200" + "01" + KEY_BYTES);
         assertLayout(
                 new RepairRequest.LeafVersions(
-                        ID, EPOCH, PARTITION, 2, new LeafRun(0, 7, 9), null, 1),
-                "11" + HEAD + "003f" + "02" + "0007" + "0009" + "0001" + "00");
+                        ID, EPOCH, PARTITION, 2, new LeafSpan(0, 7, 9), null, 1),
+                "11" + HEADER + "003f" + "02" + "0007" + "0009" + "0001" + "00");
         assertLayout(
-                new RepairRequest.RehashLeaves(ID, EPOCH, PARTITION, new LeafRun(0, 7, 9)),
-                "12" + HEAD + "003f" + "0007" + "0009");
+                new RepairRequest.RehashLeaves(ID, EPOCH, PARTITION, new LeafSpan(0, 7, 9)),
+                "12" + HEADER + "003f" + "0007" + "0009");
         assertLayout(
                 new RepairRequest.CollectTombstones(
                         ID,
@@ -75,39 +75,39 @@ class RepairLayoutTest {
                         RepairRequest.Phase.AGREE,
                         null,
                         List.of(new Purge(VERSION))),
-                "13" + HEAD + "003f" + "00" + "00" + "01" + KEY_BYTES + DIGEST_BYTES);
+                "13" + HEADER + "003f" + "00" + "00" + "01" + KEY_BYTES + DIGEST_BYTES);
         assertLayout(
                 new RepairRequest.CollectTombstones(
                         ID, EPOCH, PARTITION, RepairRequest.Phase.DROP, KEY, List.of()),
-                "13" + HEAD + "003f" + "01" + "01" + KEY_BYTES + "00");
+                "13" + HEADER + "003f" + "01" + "01" + KEY_BYTES + "00");
         assertLayout(
                 new RepairRequest.VerifiedWithAll(ID, EPOCH, PARTITION, 3_000),
-                "14" + HEAD + "003f" + "00000bb8");
+                "14" + HEADER + "003f" + "00000bb8");
         assertLayout(
                 new RepairRequest.FetchRecords(ID, EPOCH, PARTITION, 2, 9, KEY),
-                "15" + HEAD + "003f" + "02" + "09" + "01" + KEY_BYTES);
+                "15" + HEADER + "003f" + "02" + "09" + "01" + KEY_BYTES);
         assertLayout(
                 new RepairRequest.FindMissing(ID, EPOCH, PARTITION, List.of(VERSION)),
-                "16" + HEAD + "003f" + "01" + KEY_BYTES + DIGEST_BYTES);
+                "16" + HEADER + "003f" + "01" + KEY_BYTES + DIGEST_BYTES);
     }
 
     @Test
-    void layOutSplitLeaves() {
-        LeafRun leaves = new LeafRun(3, 7, 0x10000);
-        String run = "03" + "00000007" + "00010000";
+    void encodesSplitLeaves() {
+        LeafSpan leaves = new LeafSpan(3, 7, 0x10000);
+        String leavesHex = "03" + "00000007" + "00010000";
         assertLayout(
                 new RepairRequest.TreeNode(ID, EPOCH, PARTITION, 2, 6, 0x10000),
-                "19" + HEAD + "003f" + "02" + "06" + "00010000");
+                "19" + HEADER + "003f" + "02" + "06" + "00010000");
         assertLayout(
                 new RepairRequest.LeafVersions(ID, EPOCH, PARTITION, 2, leaves, null, 1),
-                "1a" + HEAD + "003f" + "02" + run + "0001" + "00");
+                "1a" + HEADER + "003f" + "02" + leavesHex + "0001" + "00");
         assertLayout(
                 new RepairRequest.RehashLeaves(ID, EPOCH, PARTITION, leaves),
-                "1b" + HEAD + "003f" + run);
+                "1b" + HEADER + "003f" + leavesHex);
     }
 
     @Test
-    void layOutWhatIsToGoOfContexts() {
+    void encodesContextPruning() {
         assertLayout(
                 new RepairRequest.CollectTombstones(
                         ID,
@@ -115,9 +115,9 @@ class RepairLayoutTest {
                         PARTITION,
                         RepairRequest.Phase.AGREE,
                         null,
-                        List.of(new Purge(VERSION, IDLE))),
+                        List.of(new Purge(VERSION, PRUNABLE))),
                 "17"
-                        + HEAD
+                        + HEADER
                         + "003f"
                         + "00"
                         + "00"
@@ -125,86 +125,89 @@ class RepairLayoutTest {
                         + KEY_BYTES
                         + DIGEST_BYTES
                         + "01"
-                        + IDLE_BYTES);
-        BitSet which = new BitSet();
-        which.set(1);
+                        + PRUNABLE_BYTES);
+        BitSet indexes = new BitSet();
+        indexes.set(1);
         assertLayout(
-                new RepairReply.Collected(ID, EPOCH, which, List.of(CausalContext.EMPTY, IDLE)),
-                "97" + HEAD + "01" + "02" + "02" + "000000" + IDLE_BYTES);
+                new RepairReply.Collected(
+                        ID, EPOCH, indexes, List.of(CausalContext.EMPTY, PRUNABLE)),
+                "97" + HEADER + "01" + "02" + "02" + "000000" + PRUNABLE_BYTES);
     }
 
     @Test
-    void layOutReplies() {
+    void encodesReplies() {
         assertLayout(
                 new RepairReply.TreeDigests(ID, EPOCH, true, DIGEST, List.of()),
-                "90" + HEAD + "01" + DIGEST_BYTES + "00");
+                "90" + HEADER + "01" + DIGEST_BYTES + "00");
         assertLayout(
                 new RepairReply.TreeDigests(
                         ID, EPOCH, false, DIGEST, Collections.nCopies(16, DIGEST)),
-                "90" + HEAD + "00" + DIGEST_BYTES + "10" + DIGEST_BYTES.repeat(16));
+                "90" + HEADER + "00" + DIGEST_BYTES + "10" + DIGEST_BYTES.repeat(16));
         assertLayout(
                 new RepairReply.Versions(ID, EPOCH, List.of(VERSION), KEY),
-                "91" + HEAD + "01" + KEY_BYTES + "01" + KEY_BYTES + DIGEST_BYTES);
+                "91" + HEADER + "01" + KEY_BYTES + "01" + KEY_BYTES + DIGEST_BYTES);
         assertLayout(
-                new RepairReply.Versions(ID, EPOCH, List.of(), null), "91" + HEAD + "00" + "00");
-        assertLayout(new RepairReply.Rehashed(ID, EPOCH), "92" + HEAD);
-        BitSet which = new BitSet();
-        which.set(1);
-        which.set(8);
+                new RepairReply.Versions(ID, EPOCH, List.of(), null), "91" + HEADER + "00" + "00");
+        assertLayout(new RepairReply.Rehashed(ID, EPOCH), "92" + HEADER);
+        BitSet indexes = new BitSet();
+        indexes.set(1);
+        indexes.set(8);
         assertLayout(
-                new RepairReply.Collected(ID, EPOCH, which, List.of()),
-                "93" + HEAD + "02" + "0201");
-        assertLayout(new RepairReply.Verified(ID, EPOCH, true), "94" + HEAD + "01");
-        assertLayout(new RepairReply.Verified(ID, EPOCH, false), "94" + HEAD + "00");
+                new RepairReply.Collected(ID, EPOCH, indexes, List.of()),
+                "93" + HEADER + "02" + "0201");
+        assertLayout(new RepairReply.Verified(ID, EPOCH, true), "94" + HEADER + "01");
+        assertLayout(new RepairReply.Verified(ID, EPOCH, false), "94" + HEADER + "00");
         assertLayout(
                 new RepairReply.Records(
                         ID,
                         EPOCH,
-                        List.of(new RepairReply.Copy(KEY, new SharedRecord(Siblings.NONE, 3))),
+                        List.of(
+                                new RepairReply.RecordCopy(
+                                        KEY, new ReplicatedRecord(Siblings.NONE, 3))),
                         KEY),
-                "95" + HEAD + "01" + KEY_BYTES + "01" + KEY_BYTES + "03" + NO_SIBLINGS);
-        assertLayout(new RepairReply.Missing(ID, EPOCH, which), "96" + HEAD + "02" + "0201");
+                "95" + HEADER + "01" + KEY_BYTES + "01" + KEY_BYTES + "03" + NO_SIBLINGS);
+        assertLayout(new RepairReply.Missing(ID, EPOCH, indexes), "96" + HEADER + "02" + "0201");
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
                 // A level below the leaves, and a node beyond the last.
-                "10" + HEAD + "003f" + "02" + "04" + "0000",
-                "10" + HEAD + "003f" + "02" + "03" + "1000",
+                "10" + HEADER + "003f" + "02" + "04" + "0000",
+                "10" + HEADER + "003f" + "02" + "03" + "1000",
                 // No copies, and more than there may be.
-                "10" + HEAD + "003f" + "00" + "00" + "0000",
-                "10" + HEAD + "003f" + "0a" + "00" + "0000",
+                "10" + HEADER + "003f" + "00" + "00" + "0000",
+                "10" + HEADER + "003f" + "0a" + "00" + "0000",
                 // A partition beyond the last.
-                "10" + HEAD + "1000" + "02" + "00" + "0000",
+                "10" + HEADER + "1000" + "02" + "00" + "0000",
                 // Leaves that end before they begin, or beyond the last.
-                "11" + HEAD + "003f" + "02" + "0009" + "0007" + "0001" + "00",
-                "11" + HEAD + "003f" + "02" + "0009" + "1000" + "0001" + "00",
-                "12" + HEAD + "003f" + "0009" + "0007",
+                "11" + HEADER + "003f" + "02" + "0009" + "0007" + "0001" + "00",
+                "11" + HEADER + "003f" + "02" + "0009" + "1000" + "0001" + "00",
+                "12" + HEADER + "003f" + "0009" + "0007",
                 // A page of nothing, and one too large.
-                "11" + HEAD + "003f" + "02" + "0007" + "0009" + "0000" + "00",
-                "11" + HEAD + "003f" + "02" + "0007" + "0009" + "0201" + "00",
+                "11" + HEADER + "003f" + "02" + "0007" + "0009" + "0000" + "00",
+                "11" + HEADER + "003f" + "02" + "0007" + "0009" + "0201" + "00",
                 // A step that there is not, and a count that lies.
-                "13" + HEAD + "003f" + "02" + "00" + "00",
-                "13" + HEAD + "003f" + "00" + "00" + "7f",
+                "13" + HEADER + "003f" + "02" + "00" + "00",
+                "13" + HEADER + "003f" + "00" + "00" + "7f",
                 // A time to come.
-                "14" + HEAD + "003f" + "80000000",
+                "14" + HEADER + "003f" + "80000000",
                 // No copies, more than there may be, and fewer at most than at least.
-                "15" + HEAD + "003f" + "00" + "03" + "00",
-                "15" + HEAD + "003f" + "02" + "0a" + "00",
-                "15" + HEAD + "003f" + "03" + "02" + "00",
+                "15" + HEADER + "003f" + "00" + "03" + "00",
+                "15" + HEADER + "003f" + "02" + "0a" + "00",
+                "15" + HEADER + "003f" + "03" + "02" + "00",
                 // Counts that lie.
-                "16" + HEAD + "003f" + "7f",
-                "95" + HEAD + "00" + "7f",
+                "16" + HEADER + "003f" + "7f",
+                "95" + HEADER + "00" + "7f",
                 // A node with some children.
-                "90" + HEAD + "01" + DIGEST_BYTES + "01" + DIGEST_BYTES,
+                "90" + HEADER + "01" + DIGEST_BYTES + "01" + DIGEST_BYTES,
                 // An answer to more than was asked.
                 "93"
-                        + HEAD
+                        + HEADER
                         + "21"
                         + "0000000000000000000000000000000000000000000000000000000000000000ff"
             })
-    void whatCannotBeIsMalformed(String hex) {
+    void messageWithInvalidFieldIsRejected(String hex) {
         byte[] bytes = HexFormat.of().parseHex(hex);
 
         assertThatThrownBy(() -> MessageCodec.decode(bytes, 0, bytes.length))

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * consecutive configurations therefore intersect (Ongaro, "Consensus: Bridging Theory and
  * Practice", 2014, §4.1).
  */
-public record AppendPlanner(VoterContext seat, Journal journal, Followers followers) {
+public record AppendPlanner(VoterContext context, Journal journal, Followers followers) {
     /** The most items that wait for their commit. */
     static final int MAX_IN_FLIGHT = 64;
 
     /** Appends all that is due, each item under the stamp that follows the last one. */
-    public void append(UnaryOperator<ItemId> successor, EffectsBuilder turn) {
-        while (followers.isEstablished() && journal.mayLead()) {
-            HistoryItem item = next(successor.apply(journal.last()), turn);
+    public void appendReadyItems(UnaryOperator<ItemId> successor, EffectsBuilder effects) {
+        while (followers.hasCommittedInTerm() && journal.canLead()) {
+            HistoryItem item = nextItem(successor.apply(journal.last()), effects);
             if (item == null) {
                 return;
             }
@@ -32,75 +32,82 @@ public record AppendPlanner(VoterContext seat, Journal journal, Followers follow
         }
     }
 
-    private @Nullable HistoryItem next(ItemId stamp, EffectsBuilder turn) {
-        List<HistoryItem> inFlight = journal.history().after(journal.committed());
-        Entry entry = journal.history().last().change();
+    private @Nullable HistoryItem nextItem(ItemId id, EffectsBuilder effects) {
+        List<HistoryItem> inFlight = journal.history().itemsAfter(journal.committed());
+        Entry entry = journal.history().last().pendingVoterChange();
         if (entry == null) {
-            entry = admission(turn);
+            entry = admissionEntry(effects);
         }
         if (entry == null
                 && !journal.voters().isBootstrapping()
                 && inFlight.size() < MAX_IN_FLIGHT) {
             entry =
-                    seat.proposals()
-                            .next(one ->
-                                    inFlight.stream().noneMatch(item -> one.equals(item.entry()))
-                                            && isReady(one, turn));
+                    context.proposals()
+                            .nextToSend(proposal ->
+                                    inFlight.stream()
+                                                    .noneMatch(
+                                                            item -> proposal.equals(item.entry()))
+                                            && isReady(proposal, effects));
         }
         if (entry instanceof Entry.ChangeVoters change) {
             return inFlight.isEmpty()
                     ? new HistoryItem(
-                            stamp,
-                            seat.log().isEffective(change) ? step(change.after(), turn) : null,
+                            id,
+                            context.log().isEffective(change)
+                                    ? nextVoters(change.after(), effects)
+                                    : null,
                             change)
                     : null;
         }
-        return entry == null ? null : new HistoryItem(stamp, null, entry);
+        return entry == null ? null : new HistoryItem(id, null, entry);
     }
 
     /**
      * Admits the disks under which voters answer. A silent founder is waited for a moment, so that
      * one entry admits all.
      */
-    private @Nullable Entry admission(EffectsBuilder turn) {
+    private @Nullable Entry admissionEntry(EffectsBuilder effects) {
         Voters voters = journal.voters();
         Voters admitted = voters;
-        boolean waits =
+        boolean awaitsAllMembers =
                 voters.isBootstrapping()
-                        && turn.nowNanos() - followers.electedNanos()
-                                < seat.settings().retryNanos();
+                        && effects.nowNanos() - followers.electedNanos()
+                                < context.settings().retryNanos();
         for (NodeId node : voters.nodes()) {
-            DiskIdentity signature = followers.signatureOf(node, turn);
-            if (signature == null && waits) {
+            DiskIdentity diskIdentity = followers.activeDiskIdentity(node, effects);
+            if (diskIdentity == null && awaitsAllMembers) {
                 return null;
             }
-            long known =
-                    signature != null
-                            ? signature.incarnation()
+            long incarnation =
+                    diskIdentity != null
+                            ? diskIdentity.incarnation()
                             : voters.isBootstrapping()
-                                    ? seat.enrolment().onlyIncarnationOf(node)
-                                    : Voters.UNKNOWN;
-            if (known != Voters.UNKNOWN && known != voters.incarnationOf(node)) {
-                admitted = admitted.with(node, known);
+                                    ? context.enrolment().onlyPossibleIncarnationOf(node)
+                                    : Voters.UNKNOWN_INCARNATION;
+            if (incarnation != Voters.UNKNOWN_INCARNATION
+                    && incarnation != voters.incarnationOf(node)) {
+                admitted = admitted.with(node, incarnation);
             }
         }
         return admitted.equals(voters)
                 ? null
-                : new Entry.ChangeVoters(seat.nextId(), voters, admitted);
+                : new Entry.ChangeVoters(context.newProposalId(), voters, admitted);
     }
 
     /**
      * A change begins once its newcomers follow: each makes the majority larger, and might never
      * answer.
      */
-    private boolean isReady(Entry entry, EffectsBuilder turn) {
+    private boolean isReady(Entry entry, EffectsBuilder effects) {
         boolean isReady = true;
-        if (entry instanceof Entry.ChangeVoters change && seat.log().isEffective(change)) {
+        if (entry instanceof Entry.ChangeVoters change && context.log().isEffective(change)) {
             for (NodeId node : change.after().nodes()) {
                 if (!change.before().contains(node)) {
-                    followers.invite(node, turn);
-                    DiskIdentity signature = followers.signatureOf(node, turn);
-                    isReady &= signature != null && signature.counts(node, change.after());
+                    followers.addFutureVoter(node, effects);
+                    DiskIdentity diskIdentity = followers.activeDiskIdentity(node, effects);
+                    isReady &=
+                            diskIdentity != null
+                                    && diskIdentity.isAdmittedVoter(node, change.after());
                 }
             }
         }
@@ -111,34 +118,36 @@ public record AppendPlanner(VoterContext seat, Journal journal, Followers follow
      * Lost disks go first, then newcomers come, then the others go. To name an enrolled founder's
      * disk changes no majority.
      */
-    private Voters step(Voters target, EffectsBuilder turn) {
+    private Voters nextVoters(Voters target, EffectsBuilder effects) {
         Voters voters = journal.voters();
-        List<NodeId> lost = new ArrayList<>();
-        List<NodeId> coming = new ArrayList<>();
+        List<NodeId> withLostDisk = new ArrayList<>();
+        List<NodeId> toAdd = new ArrayList<>();
         for (NodeId node : target.nodes()) {
-            long wanted = target.incarnationOf(node);
+            long targetIncarnation = target.incarnationOf(node);
             if (!voters.contains(node)) {
-                coming.add(node);
-            } else if (voters.incarnationOf(node) == Voters.UNKNOWN
-                    && (new DiskIdentity(wanted, true).equals(followers.signatureOf(node, turn))
-                            || wanted == seat.enrolment().onlyIncarnationOf(node))) {
-                voters = voters.with(node, wanted);
-            } else if (voters.incarnationOf(node) != wanted) {
-                lost.add(node);
+                toAdd.add(node);
+            } else if (voters.incarnationOf(node) == Voters.UNKNOWN_INCARNATION
+                    && (new DiskIdentity(targetIncarnation, true)
+                                    .equals(followers.activeDiskIdentity(node, effects))
+                            || targetIncarnation
+                                    == context.enrolment().onlyPossibleIncarnationOf(node))) {
+                voters = voters.with(node, targetIncarnation);
+            } else if (voters.incarnationOf(node) != targetIncarnation) {
+                withLostDisk.add(node);
             }
         }
-        if (!lost.isEmpty()) {
-            return voters.without(lost.getFirst());
+        if (!withLostDisk.isEmpty()) {
+            return voters.without(withLostDisk.getFirst());
         }
-        if (!coming.isEmpty() && voters.size() < Voters.MAX) {
-            return voters.with(coming.getFirst(), target.incarnationOf(coming.getFirst()));
+        if (!toAdd.isEmpty() && voters.size() < Voters.MAX_VOTERS) {
+            return voters.with(toAdd.getFirst(), target.incarnationOf(toAdd.getFirst()));
         }
-        Comparator<NodeId> silentFirstLeaderLast =
-                Comparator.comparing((NodeId node) -> node.equals(seat.self()))
-                        .thenComparing(node -> followers.signatureOf(node, turn) != null);
+        Comparator<NodeId> unresponsiveFirstLeaderLast =
+                Comparator.comparing((NodeId node) -> node.equals(context.self()))
+                        .thenComparing(node -> followers.activeDiskIdentity(node, effects) != null);
         return voters.nodes().stream()
                 .filter(node -> !target.contains(node))
-                .min(silentFirstLeaderLast)
+                .min(unresponsiveFirstLeaderLast)
                 .map(voters::without)
                 .orElse(voters);
     }

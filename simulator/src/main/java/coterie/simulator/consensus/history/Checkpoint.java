@@ -7,4 +7,4 @@ import coterie.consensus.Snapshot;
  *
  * @param snapshot covers at least the mark's slot
  */
-public record Checkpoint(HistoryPosition mark, Snapshot snapshot) {}
+public record Checkpoint(HistoryPosition position, Snapshot snapshot) {}

@@ -9,9 +9,9 @@ import coterie.ring.NodeId;
  */
 public record DiskIdentity(long incarnation, boolean isEnrolled) {
     /** Where no incarnation is admitted yet, the one counts that the founders have let in. */
-    boolean counts(NodeId node, Voters voters) {
+    boolean isAdmittedVoter(NodeId node, Voters voters) {
         long admitted = voters.incarnationOf(node);
         return voters.contains(node)
-                && (admitted == Voters.UNKNOWN ? isEnrolled : admitted == incarnation);
+                && (admitted == Voters.UNKNOWN_INCARNATION ? isEnrolled : admitted == incarnation);
     }
 }

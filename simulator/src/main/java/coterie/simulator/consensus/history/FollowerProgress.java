@@ -10,91 +10,91 @@ import org.jspecify.annotations.Nullable;
  * because each response echoes the send time of its request.
  */
 public final class FollowerProgress {
-    private @Nullable DiskIdentity signature;
-    private @Nullable ItemId matched;
-    private @Nullable ItemId sent;
-    private ItemId toldCommitted = ItemId.ZERO;
-    private long echoedNanos;
-    private long askedNanos;
+    private @Nullable DiskIdentity diskIdentity;
+    private @Nullable ItemId lastMatched;
+    private @Nullable ItemId lastSent;
+    private ItemId announcedCommit = ItemId.ZERO;
+    private long lastAckedSendNanos;
+    private long lastRequestNanos;
     private long rewoundNanos;
 
-    FollowerProgress(long longAgoNanos) {
-        echoedNanos = longAgoNanos;
-        askedNanos = longAgoNanos;
-        rewoundNanos = longAgoNanos;
+    FollowerProgress(long initialNanos) {
+        lastAckedSendNanos = initialNanos;
+        lastRequestNanos = initialNanos;
+        rewoundNanos = initialNanos;
     }
 
     /**
      * Returns false for a late answer from a disk that is lost; with a new disk all that was
      * matched is void.
      */
-    boolean heard(DiskIdentity said, long sentNanos) {
-        boolean isLater = sentNanos - echoedNanos > 0;
-        if (signature != null && signature.incarnation() != said.incarnation()) {
+    boolean recordResponse(DiskIdentity reportedIdentity, long sentNanos) {
+        boolean isLater = sentNanos - lastAckedSendNanos > 0;
+        if (diskIdentity != null && diskIdentity.incarnation() != reportedIdentity.incarnation()) {
             if (!isLater) {
                 return false;
             }
-            matched = null;
+            lastMatched = null;
         }
-        if (isLater || signature == null) {
-            signature = said;
-            echoedNanos = sentNanos;
+        if (isLater || diskIdentity == null) {
+            diskIdentity = reportedIdentity;
+            lastAckedSendNanos = sentNanos;
         }
         return true;
     }
 
-    @Nullable DiskIdentity signature() {
-        return signature;
+    @Nullable DiskIdentity diskIdentity() {
+        return diskIdentity;
     }
 
-    boolean counts(NodeId node, Voters voters) {
-        return signature != null && signature.counts(node, voters);
+    boolean isAdmittedVoter(NodeId node, Voters voters) {
+        return diskIdentity != null && diskIdentity.isAdmittedVoter(node, voters);
     }
 
-    long echoedNanos() {
-        return echoedNanos;
+    long lastAckedSendNanos() {
+        return lastAckedSendNanos;
     }
 
-    long askedNanos() {
-        return askedNanos;
+    long lastRequestNanos() {
+        return lastRequestNanos;
     }
 
     /** Up to where its disk has the leader's history; null until it has said so. */
-    @Nullable ItemId matched() {
-        return matched;
+    @Nullable ItemId lastMatched() {
+        return lastMatched;
     }
 
-    public void matches(ItemId stamp) {
-        matched = matched == null || matched.isBefore(stamp) ? stamp : matched;
+    public void advanceMatched(ItemId id) {
+        lastMatched = lastMatched == null || lastMatched.isBefore(id) ? id : lastMatched;
     }
 
     /** The last item that is on its way; null before any is. */
-    public @Nullable ItemId sent() {
-        return sent;
+    public @Nullable ItemId lastSent() {
+        return lastSent;
     }
 
-    public void sent(@Nullable ItemId upTo, EffectsBuilder turn) {
-        sent = upTo;
-        askedNanos = turn.nowNanos();
+    public void recordSent(@Nullable ItemId upTo, EffectsBuilder effects) {
+        lastSent = upTo;
+        lastRequestNanos = effects.nowNanos();
     }
 
     /**
      * Goes back after a gap, and returns whether it has: all that was sent behind one gap is
      * rejected, and counts once.
      */
-    public boolean rewind(ItemId to, long sentNanos, EffectsBuilder turn) {
+    public boolean rewind(ItemId to, long sentNanos, EffectsBuilder effects) {
         if (sentNanos - rewoundNanos < 0) {
             return false;
         }
-        rewoundNanos = turn.nowNanos();
-        sent = to;
+        rewoundNanos = effects.nowNanos();
+        lastSent = to;
         return true;
     }
 
     /** Notes that it is told of this commit, and returns whether that is news. */
-    public boolean tell(ItemId committed) {
-        boolean isNews = toldCommitted.isBefore(committed);
-        toldCommitted = committed;
-        return isNews;
+    public boolean advanceAnnouncedCommit(ItemId committed) {
+        boolean isNew = announcedCommit.isBefore(committed);
+        announcedCommit = committed;
+        return isNew;
     }
 }

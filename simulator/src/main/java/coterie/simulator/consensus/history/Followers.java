@@ -22,118 +22,121 @@ import org.jspecify.annotations.Nullable;
  * durable.
  */
 public final class Followers {
-    private final VoterContext seat;
+    private final VoterContext context;
     private final Journal journal;
     private final long term;
     private final long electedNanos;
-    private final SortedMap<NodeId, FollowerProgress> all = new TreeMap<>();
-    private final SortedMap<NodeId, Long> invited = new TreeMap<>();
+    private final SortedMap<NodeId, FollowerProgress> progressByNode = new TreeMap<>();
+    private final SortedMap<NodeId, Long> futureVoterAddedAtNanos = new TreeMap<>();
     private long confirmedNanos;
-    private long wantedNanos;
-    private boolean isWanted = true;
-    private boolean isEstablished;
+    private long confirmationRequestedNanos;
+    private boolean isConfirmationRequested = true;
+    private boolean hasCommittedInTerm;
 
-    public Followers(VoterContext seat, Journal journal, long term, EffectsBuilder turn) {
-        this.seat = seat;
+    public Followers(VoterContext context, Journal journal, long term, EffectsBuilder effects) {
+        this.context = context;
         this.journal = journal;
         this.term = term;
-        electedNanos = turn.nowNanos();
+        electedNanos = effects.nowNanos();
         confirmedNanos = electedNanos;
-        wantedNanos = electedNanos;
-        turn.mark(LogEvent.ELECTED);
-        seat.learner().announceLead(turn);
+        confirmationRequestedNanos = electedNanos;
+        effects.recordEvent(LogEvent.ELECTED);
+        context.learner().announceLeadership(effects);
     }
 
     /** The voters, the leader, and those about to vote. */
-    public SortedMap<NodeId, FollowerProgress> all(EffectsBuilder turn) {
-        invited.values().removeIf(since -> isLongAgo(since, turn));
-        SortedSet<NodeId> wanted = new TreeSet<>(invited.keySet());
-        wanted.addAll(journal.voters().incarnations().keySet());
-        wanted.add(seat.self());
-        all.keySet().retainAll(wanted);
-        wanted.forEach(node ->
-                all.computeIfAbsent(
+    public SortedMap<NodeId, FollowerProgress> progressByNode(EffectsBuilder effects) {
+        futureVoterAddedAtNanos.values().removeIf(addedNanos -> hasTimedOut(addedNanos, effects));
+        SortedSet<NodeId> nodes = new TreeSet<>(futureVoterAddedAtNanos.keySet());
+        nodes.addAll(journal.voters().incarnations().keySet());
+        nodes.add(context.self());
+        progressByNode.keySet().retainAll(nodes);
+        nodes.forEach(node ->
+                progressByNode.computeIfAbsent(
                         node,
                         _ ->
                                 new FollowerProgress(
-                                        turn.nowNanos() - seat.settings().silenceNanos())));
-        return all;
+                                        effects.nowNanos()
+                                                - context.settings().electionTimeoutNanos())));
+        return progressByNode;
     }
 
     /** The node is sent the history for a while, so that it has caught up before it votes. */
-    void invite(NodeId node, EffectsBuilder turn) {
-        invited.put(node, turn.nowNanos());
+    void addFutureVoter(NodeId node, EffectsBuilder effects) {
+        futureVoterAddedAtNanos.put(node, effects.nowNanos());
     }
 
-    private boolean isLongAgo(long nanos, EffectsBuilder turn) {
-        return turn.nowNanos() - nanos >= seat.settings().silenceNanos();
+    private boolean hasTimedOut(long nanos, EffectsBuilder effects) {
+        return effects.nowNanos() - nanos >= context.settings().electionTimeoutNanos();
     }
 
     /** Takes an answer of this term; null where it counts for nothing. */
-    public @Nullable FollowerProgress heard(
-            NodeId node, DiskIdentity signature, long sentNanos, EffectsBuilder turn) {
-        FollowerProgress follower = all(turn).get(node);
-        return follower != null && follower.heard(signature, sentNanos) ? follower : null;
+    public @Nullable FollowerProgress recordResponse(
+            NodeId node, DiskIdentity diskIdentity, long sentNanos, EffectsBuilder effects) {
+        FollowerProgress follower = progressByNode(effects).get(node);
+        return follower != null && follower.recordResponse(diskIdentity, sentNanos)
+                ? follower
+                : null;
     }
 
     /**
      * How the node has signed of late; null where it is silent, or has no part of the history yet.
      */
-    @Nullable DiskIdentity signatureOf(NodeId node, EffectsBuilder turn) {
-        FollowerProgress follower = all.get(node);
+    @Nullable DiskIdentity activeDiskIdentity(NodeId node, EffectsBuilder effects) {
+        FollowerProgress follower = progressByNode.get(node);
         return follower == null
-                        || follower.matched() == null
-                        || isLongAgo(follower.echoedNanos(), turn)
+                        || follower.lastMatched() == null
+                        || hasTimedOut(follower.lastAckedSendNanos(), effects)
                 ? null
-                : follower.signature();
+                : follower.diskIdentity();
     }
 
     /** Whether it is time for a heartbeat, which also finds out what was lost. */
-    public boolean isDue(FollowerProgress follower, EffectsBuilder turn) {
-        long pause =
-                journal.last().equals(follower.matched())
-                        ? seat.settings().heartbeatNanos()
-                        : seat.settings().retryNanos();
-        return turn.nowNanos() - follower.askedNanos() >= pause
-                || follower.askedNanos() - wantedNanos < 0;
+    public boolean isHeartbeatDue(FollowerProgress follower, EffectsBuilder effects) {
+        long intervalNanos =
+                journal.last().equals(follower.lastMatched())
+                        ? context.settings().heartbeatNanos()
+                        : context.settings().retryNanos();
+        return effects.nowNanos() - follower.lastRequestNanos() >= intervalNanos
+                || follower.lastRequestNanos() - confirmationRequestedNanos < 0;
     }
 
     /** The last item that a majority has on disk, or null. */
-    public @Nullable ItemId replicated() {
-        return reachedByMajority(FollowerProgress::matched);
+    public @Nullable ItemId lastReplicatedByMajority() {
+        return reachedByMajority(FollowerProgress::lastMatched);
     }
 
     private <T extends Comparable<T>> @Nullable T reachedByMajority(
-            Function<FollowerProgress, @Nullable T> figure) {
+            Function<FollowerProgress, @Nullable T> metric) {
         Voters voters = journal.voters();
-        List<T> figures = new ArrayList<>();
-        all.forEach((node, follower) -> {
-            T one = figure.apply(follower);
-            if (one != null && follower.counts(node, voters)) {
-                figures.add(one);
+        List<T> values = new ArrayList<>();
+        progressByNode.forEach((node, follower) -> {
+            T value = metric.apply(follower);
+            if (value != null && follower.isAdmittedVoter(node, voters)) {
+                values.add(value);
             }
         });
-        figures.sort(Comparator.reverseOrder());
-        return figures.size() < voters.majority() ? null : figures.get(voters.majority() - 1);
+        values.sort(Comparator.reverseOrder());
+        return values.size() < voters.majority() ? null : values.get(voters.majority() - 1);
     }
 
     /**
      * Commits, and informs the other members. The first commit of a term settles all that earlier
      * leaders left.
      */
-    public void commit(ItemId upTo, EffectsBuilder turn) {
-        isEstablished = true;
+    public void commit(ItemId upTo, EffectsBuilder effects) {
+        hasCommittedInTerm = true;
         if (journal.committed().isBefore(upTo)) {
-            SortedSet<NodeId> others = seat.learner().audience();
-            List<Inform> decisions = journal.commit(upTo, turn);
-            others.addAll(seat.learner().audience());
-            others.removeAll(all(turn).keySet());
-            decisions.forEach(decision -> turn.send(others, decision));
+            SortedSet<NodeId> learners = context.learner().peers();
+            List<Inform> decisions = journal.commit(upTo, effects);
+            learners.addAll(context.learner().peers());
+            learners.removeAll(progressByNode(effects).keySet());
+            decisions.forEach(decision -> effects.send(learners, decision));
         }
     }
 
-    public boolean isEstablished() {
-        return isEstablished;
+    public boolean hasCommittedInTerm() {
+        return hasCommittedInTerm;
     }
 
     long electedNanos() {
@@ -141,31 +144,33 @@ public final class Followers {
     }
 
     /** Makes a heartbeat due for all. */
-    public void wantConfirmation(EffectsBuilder turn) {
-        wantedNanos = turn.nowNanos();
-        isWanted = true;
+    public void requestConfirmation(EffectsBuilder effects) {
+        confirmationRequestedNanos = effects.nowNanos();
+        isConfirmationRequested = true;
     }
 
     /**
      * Tells since when a majority has followed this leader, and returns whether it is to go on
      * leading.
      */
-    public boolean confirm(EffectsBuilder turn) {
-        Long later = reachedByMajority(follower -> follower.echoedNanos() - confirmedNanos);
-        if (later != null && later >= 0) {
-            confirmedNanos += later;
-            boolean isAnswered = isWanted && confirmedNanos - wantedNanos >= 0;
-            if (isEstablished && (later > 0 || isAnswered)) {
-                isWanted &= !isAnswered;
-                turn.tell(
+    public boolean confirmLeadership(EffectsBuilder effects) {
+        Long advanceNanos =
+                reachedByMajority(follower -> follower.lastAckedSendNanos() - confirmedNanos);
+        if (advanceNanos != null && advanceNanos >= 0) {
+            confirmedNanos += advanceNanos;
+            boolean satisfiesRequest =
+                    isConfirmationRequested && confirmedNanos - confirmationRequestedNanos >= 0;
+            if (hasCommittedInTerm && (advanceNanos > 0 || satisfiesRequest)) {
+                isConfirmationRequested &= !satisfiesRequest;
+                effects.addNotification(
                         new LogNotification.LeadershipConfirmed(
-                                term, seat.log().next(), confirmedNanos));
+                                term, context.log().nextSlot(), confirmedNanos));
             }
         }
-        boolean isLost = isLongAgo(confirmedNanos, turn);
-        if (isLost) {
-            turn.mark(LogEvent.MAJORITY_LOST);
+        boolean isMajorityLost = hasTimedOut(confirmedNanos, effects);
+        if (isMajorityLost) {
+            effects.recordEvent(LogEvent.MAJORITY_LOST);
         }
-        return !isLost && journal.mayLead();
+        return !isMajorityLost && journal.canLead();
     }
 }

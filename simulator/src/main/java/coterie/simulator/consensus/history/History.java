@@ -19,61 +19,60 @@ public record History(
         HistoryPosition last,
         List<HistoryItem> items) {
     /** An empty one. A node that is no founder learns who votes from the items that it is sent. */
-    public static History empty(Snapshot known) {
+    public static History empty(Snapshot snapshot) {
         HistoryPosition start =
                 new HistoryPosition(
                         ItemId.ZERO,
                         LogSlot.ZERO,
-                        known.slot().equals(LogSlot.ZERO) ? known.voters() : Voters.NOBODY,
+                        snapshot.slot().equals(LogSlot.ZERO) ? snapshot.voters() : Voters.EMPTY,
                         null);
         return of(start, start, List.of());
     }
 
     private static History of(
             HistoryPosition base, HistoryPosition committed, List<HistoryItem> items) {
-        return new History(base, committed, fold(base, items), List.copyOf(items));
+        return new History(base, committed, positionAfter(base, items), List.copyOf(items));
     }
 
-    private static HistoryPosition fold(HistoryPosition from, List<HistoryItem> items) {
-        HistoryPosition mark = from;
+    private static HistoryPosition positionAfter(HistoryPosition from, List<HistoryItem> items) {
+        HistoryPosition position = from;
         for (HistoryItem item : items) {
-            mark = mark.after(item);
+            position = position.after(item);
         }
-        return mark;
+        return position;
     }
 
-    private int countUpTo(ItemId stamp) {
+    private int countUpTo(ItemId id) {
         int count = items.size();
-        while (count > 0 && stamp.isBefore(items.get(count - 1).stamp())) {
+        while (count > 0 && id.isBefore(items.get(count - 1).id())) {
             count--;
         }
         return count;
     }
 
     /** Whether it has this item of a leader's; what is committed every later leader has alike. */
-    public boolean has(ItemId stamp) {
-        int count = countUpTo(stamp);
-        return !base.stamp().isBefore(stamp)
-                || (count > 0 && items.get(count - 1).stamp().equals(stamp));
+    public boolean contains(ItemId id) {
+        int count = countUpTo(id);
+        return !base.id().isBefore(id) || (count > 0 && items.get(count - 1).id().equals(id));
     }
 
-    public List<HistoryItem> after(ItemId stamp) {
-        return items.subList(countUpTo(stamp), items.size());
+    public List<HistoryItem> itemsAfter(ItemId id) {
+        return items.subList(countUpTo(id), items.size());
     }
 
     /**
      * Takes a leader's items behind one that it has. Its own go only where they differ, since a
      * late message must not take back what a later one brought.
      */
-    public History merge(ItemId previous, List<HistoryItem> theirs) {
-        ItemId common = previous;
-        for (int i = 0; i < theirs.size(); i++) {
-            if (!has(theirs.get(i).stamp())) {
-                List<HistoryItem> merged = new ArrayList<>(cutAfter(common).items);
-                merged.addAll(theirs.subList(i, theirs.size()));
+    public History merge(ItemId previous, List<HistoryItem> leaderItems) {
+        ItemId lastCommon = previous;
+        for (int i = 0; i < leaderItems.size(); i++) {
+            if (!contains(leaderItems.get(i).id())) {
+                List<HistoryItem> merged = new ArrayList<>(truncateAfter(lastCommon).items);
+                merged.addAll(leaderItems.subList(i, leaderItems.size()));
                 return of(base, committed, merged);
             }
-            common = theirs.get(i).stamp();
+            lastCommon = leaderItems.get(i).id();
         }
         return this;
     }
@@ -83,24 +82,29 @@ public record History(
      *
      * @throws IllegalStateException where a committed item would go: the protocol is broken
      */
-    public History cutAfter(ItemId stamp) {
-        if (stamp.isBefore(committed.stamp())) {
+    public History truncateAfter(ItemId id) {
+        if (id.isBefore(committed.id())) {
             throw new IllegalStateException(
-                    committed.stamp() + " is committed, and would be cut after " + stamp);
+                    committed.id() + " is committed, and would be cut after " + id);
         }
-        return of(base, committed, items.subList(0, countUpTo(stamp)));
+        return of(base, committed, items.subList(0, countUpTo(id)));
     }
 
     /** At twice as many committed items as are to be kept, the older ones go. */
-    History commit(HistoryPosition upTo, int kept) {
-        int count = countUpTo(upTo.stamp());
-        int dropped = count >= 2 * kept ? count - kept : 0;
+    History commit(HistoryPosition upTo, int keepCount) {
+        int count = countUpTo(upTo.id());
+        int dropCount = count >= 2 * keepCount ? count - keepCount : 0;
         return of(
-                fold(base, items.subList(0, dropped)), upTo, items.subList(dropped, items.size()));
+                positionAfter(base, items.subList(0, dropCount)),
+                upTo,
+                items.subList(dropCount, items.size()));
     }
 
     /** Begins at a leader's snapshot, and keeps what it has acknowledged beyond that. */
-    History leapTo(HistoryPosition mark) {
-        return of(mark, mark, has(mark.stamp()) ? after(mark.stamp()) : List.of());
+    History skipTo(HistoryPosition position) {
+        return of(
+                position,
+                position,
+                contains(position.id()) ? itemsAfter(position.id()) : List.of());
     }
 }

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param entry the entry for the metadata log's next slot, or the voter change of which this item
  *     is a step; null for a no-op
  */
-public record HistoryItem(ItemId stamp, @Nullable Voters voters, @Nullable Entry entry) {
+public record HistoryItem(ItemId id, @Nullable Voters voters, @Nullable Entry entry) {
     /** The change of voters that needs further steps after this one, or null. */
-    Entry.@Nullable ChangeVoters unfinished() {
+    Entry.@Nullable ChangeVoters unfinishedVoterChange() {
         return voters != null
                         && entry instanceof Entry.ChangeVoters change
                         && !change.after().equals(voters)
@@ -23,6 +23,6 @@ public record HistoryItem(ItemId stamp, @Nullable Voters voters, @Nullable Entry
 
     /** What fills a slot once this is committed, or null. */
     public @Nullable Entry decision() {
-        return unfinished() == null ? entry : null;
+        return unfinishedVoterChange() == null ? entry : null;
     }
 }

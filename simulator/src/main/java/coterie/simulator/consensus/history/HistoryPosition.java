@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
  * A position in a {@link History}, with the state that results from the items up to it.
  *
  * @param slot the last slot that those items fill
- * @param change the voter change in progress, or null
+ * @param pendingVoterChange the voter change in progress, or null
  */
 public record HistoryPosition(
-        ItemId stamp, LogSlot slot, Voters voters, Entry.@Nullable ChangeVoters change) {
+        ItemId id, LogSlot slot, Voters voters, Entry.@Nullable ChangeVoters pendingVoterChange) {
     public HistoryPosition after(HistoryItem item) {
-        Voters next = item.voters();
+        Voters newVoters = item.voters();
         return new HistoryPosition(
-                item.stamp(),
+                item.id(),
                 item.decision() == null ? slot : slot.next(),
-                next == null ? voters : next,
-                next == null ? change : item.unfinished());
+                newVoters == null ? voters : newVoters,
+                newVoters == null ? pendingVoterChange : item.unfinishedVoterChange());
     }
 }

@@ -11,7 +11,7 @@ import coterie.consensus.LogSlot;
  */
 public record Inform(Generation generation, LogSlot slot, Entry entry) implements LogMessage {
     @Override
-    public boolean asksForVote() {
+    public boolean isVoteRequest() {
         return false;
     }
 }

@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Holds a node's current {@link History}, and passes its committed items to the learner. */
 public final class Journal {
-    private final VoterContext seat;
+    private final VoterContext context;
     private History history;
-    private long leaderHeardNanos;
-    private boolean hasHeardLeader;
+    private long lastLeaderContactNanos;
+    private boolean hadLeaderContact;
 
-    public Journal(VoterContext seat, History found) {
-        this.seat = seat;
-        this.history = found;
+    public Journal(VoterContext context, History storedHistory) {
+        this.context = context;
+        this.history = storedHistory;
     }
 
     public History history() {
@@ -26,11 +26,11 @@ public final class Journal {
     }
 
     public ItemId last() {
-        return history.last().stamp();
+        return history.last().id();
     }
 
     public ItemId committed() {
-        return history.committed().stamp();
+        return history.committed().id();
     }
 
     /** The latest, committed or not. */
@@ -38,33 +38,33 @@ public final class Journal {
         return history.last().voters();
     }
 
-    public DiskIdentity signature() {
-        return new DiskIdentity(seat.incarnation(), seat.enrolment().isEnrolled());
+    public DiskIdentity diskIdentity() {
+        return new DiskIdentity(context.incarnation(), context.enrolment().isEnrolled());
     }
 
     /** See {@link History#merge}; returns up to where it now equals the leader's. */
     public ItemId merge(ItemId previous, List<HistoryItem> items) {
         history = history.merge(previous, items);
-        return items.isEmpty() ? previous : items.getLast().stamp();
+        return items.isEmpty() ? previous : items.getLast().id();
     }
 
-    public void cutAfter(ItemId stamp) {
-        history = history.cutAfter(stamp);
+    public void truncateAfter(ItemId id) {
+        history = history.truncateAfter(id);
     }
 
     /** Hands the items up to there to the learner, and returns the decisions among them. */
-    public List<Inform> commit(ItemId upTo, EffectsBuilder turn) {
+    public List<Inform> commit(ItemId upTo, EffectsBuilder effects) {
         List<Inform> decisions = new ArrayList<>();
-        for (HistoryItem item : history.after(committed())) {
-            if (upTo.isBefore(item.stamp())) {
+        for (HistoryItem item : history.itemsAfter(committed())) {
+            if (upTo.isBefore(item.id())) {
                 break;
             }
-            HistoryPosition mark = history.committed().after(item);
-            history = history.commit(mark, seat.settings().keptEntries());
+            HistoryPosition position = history.committed().after(item);
+            history = history.commit(position, context.settings().retainedEntries());
             Entry decision = item.decision();
             if (decision != null) {
-                seat.learner().learnAt(mark.slot(), decision, turn);
-                decisions.add(new Inform(seat.generation(), mark.slot(), decision));
+                context.learner().learnAt(position.slot(), decision, effects);
+                decisions.add(new Inform(context.generation(), position.slot(), decision));
             }
         }
         return decisions;
@@ -74,16 +74,16 @@ public final class Journal {
      * What a follower needs first that has the items up to there; null where all later ones are
      * still here.
      */
-    public @Nullable Checkpoint checkpointFor(ItemId had) {
-        return had.isBefore(history.base().stamp())
-                ? new Checkpoint(history.committed(), seat.learner().snapshot())
+    public @Nullable Checkpoint checkpointFor(ItemId followerLast) {
+        return followerLast.isBefore(history.base().id())
+                ? new Checkpoint(history.committed(), context.learner().snapshot())
                 : null;
     }
 
-    public void install(Checkpoint checkpoint, EffectsBuilder turn) {
-        if (committed().isBefore(checkpoint.mark().stamp())) {
-            seat.learner().leapTo(checkpoint.snapshot(), turn);
-            history = history.leapTo(checkpoint.mark());
+    public void install(Checkpoint checkpoint, EffectsBuilder effects) {
+        if (committed().isBefore(checkpoint.position().id())) {
+            context.learner().installIfNewer(checkpoint.snapshot(), effects);
+            history = history.skipTo(checkpoint.position());
         }
     }
 
@@ -91,22 +91,24 @@ public final class Journal {
      * Until its removal is committed a node may lead, since it may be the only one that has that
      * item. One that has learned more from others than its history holds is out of date.
      */
-    public boolean mayLead() {
-        return (signature().counts(seat.self(), voters())
-                        || signature().counts(seat.self(), history.committed().voters()))
-                && !history.last().slot().next().isBefore(seat.log().next());
+    public boolean canLead() {
+        return (diskIdentity().isAdmittedVoter(context.self(), voters())
+                        || diskIdentity()
+                                .isAdmittedVoter(context.self(), history.committed().voters()))
+                && !history.last().slot().next().isBefore(context.log().nextSlot());
     }
 
     /** A leader has spoken that is not out of date. */
-    public void heard(NodeId leader, EffectsBuilder turn) {
-        hasHeardLeader = true;
-        leaderHeardNanos = turn.nowNanos();
-        seat.leadership().heard(leader, leaderHeardNanos);
+    public void recordLeaderContact(NodeId leader, EffectsBuilder effects) {
+        hadLeaderContact = true;
+        lastLeaderContactNanos = effects.nowNanos();
+        context.electionTimer().onLeaderMessage(leader, lastLeaderContactNanos);
     }
 
     /** Whoever has one supports no candidate, so that a node that was cut off unseats nobody. */
-    public boolean hasLeader(EffectsBuilder turn) {
-        return hasHeardLeader
-                && turn.nowNanos() - leaderHeardNanos < seat.settings().silenceNanos();
+    public boolean hasRecentLeaderContact(EffectsBuilder effects) {
+        return hadLeaderContact
+                && effects.nowNanos() - lastLeaderContactNanos
+                        < context.settings().electionTimeoutNanos();
     }
 }

@@ -14,33 +14,33 @@ import java.util.TreeSet;
 public final class VoteCollector {
     private final Voters voters;
     private final LogMessage request;
-    private final SortedSet<NodeId> missing;
-    private long askedNanos;
+    private final SortedSet<NodeId> pendingVoters;
+    private long lastSentNanos;
 
-    public VoteCollector(Voters voters, LogMessage request, EffectsBuilder turn) {
+    public VoteCollector(Voters voters, LogMessage request, EffectsBuilder effects) {
         this.voters = voters;
         this.request = request;
-        this.missing = new TreeSet<>(voters.nodes());
-        askedNanos = turn.nowNanos();
-        turn.send(missing, request);
+        this.pendingVoters = new TreeSet<>(voters.nodes());
+        lastSentNanos = effects.nowNanos();
+        effects.send(pendingVoters, request);
     }
 
     public LogMessage request() {
         return request;
     }
 
-    public void askAgainAfter(long nanos, EffectsBuilder turn) {
-        if (turn.nowNanos() - askedNanos >= nanos) {
-            askedNanos = turn.nowNanos();
-            turn.send(missing, request);
+    public void resendIfDue(long retryNanos, EffectsBuilder effects) {
+        if (effects.nowNanos() - lastSentNanos >= retryNanos) {
+            lastSentNanos = effects.nowNanos();
+            effects.send(pendingVoters, request);
         }
     }
 
     /** Counts a consent, and returns whether a majority has given it. */
-    public boolean isWonBy(NodeId voter, DiskIdentity signature) {
-        if (signature.counts(voter, voters)) {
-            missing.remove(voter);
+    public boolean recordVoteAndCheckMajority(NodeId voter, DiskIdentity diskIdentity) {
+        if (diskIdentity.isAdmittedVoter(voter, voters)) {
+            pendingVoters.remove(voter);
         }
-        return voters.size() - missing.size() >= voters.majority();
+        return voters.size() - pendingVoters.size() >= voters.majority();
     }
 }

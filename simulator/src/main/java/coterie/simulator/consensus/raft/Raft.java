@@ -23,118 +23,120 @@ import org.jspecify.annotations.Nullable;
  * VoteCollector}, and otherwise a leader or follower.
  */
 public final class Raft implements Voter {
-    private final VoterContext seat;
+    private final VoterContext context;
     private final Journal journal;
     private final RaftFollower follower;
-    private @Nullable VoteCollector canvass;
+    private @Nullable VoteCollector election;
     private @Nullable RaftLeader leader;
 
-    public Raft(VoterContext seat, DurableState found) {
-        RaftState state = RaftState.of(found);
-        this.seat = seat;
-        this.journal = new Journal(seat, state.history());
-        this.follower = new RaftFollower(seat, journal, state);
+    public Raft(VoterContext context, DurableState storedState) {
+        RaftState state = RaftState.of(storedState);
+        this.context = context;
+        this.journal = new Journal(context, state.history());
+        this.follower = new RaftFollower(context, journal, state);
     }
 
     /** Time-outs are random, so that one candidate is usually through before the next begins. */
     @Override
-    public void tick(EffectsBuilder turn) {
-        if (leader == null && seat.leadership().isDue(turn.nowNanos()) && journal.mayLead()) {
-            campaign(follower.term() + 1, true, turn);
-        } else if (canvass != null) {
-            canvass.askAgainAfter(seat.settings().retryNanos(), turn);
+    public void tick(EffectsBuilder effects) {
+        if (leader == null
+                && context.electionTimer().isDue(effects.nowNanos())
+                && journal.canLead()) {
+            campaign(follower.term() + 1, true, effects);
+        } else if (election != null) {
+            election.resendIfDue(context.settings().retryNanos(), effects);
         }
     }
 
-    private void campaign(long term, boolean isPre, EffectsBuilder turn) {
-        seat.leadership().postpone(turn.nowNanos());
-        canvass =
+    private void campaign(long term, boolean isPreVote, EffectsBuilder effects) {
+        context.electionTimer().postpone(effects.nowNanos());
+        election =
                 new VoteCollector(
                         journal.voters(),
-                        new RequestVote(seat.generation(), term, isPre, journal.last()),
-                        turn);
+                        new RequestVote(context.generation(), term, isPreVote, journal.last()),
+                        effects);
     }
 
     @Override
-    public void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
+    public void receive(NodeId from, LogMessage message, EffectsBuilder effects) {
         if (message instanceof Inform inform) {
-            seat.learner().chosen(from, inform.slot(), inform.entry(), turn);
+            context.learner().onChosen(from, inform.slot(), inform.entry(), effects);
             return;
         }
-        RaftMessage said = (RaftMessage) message;
-        if (said.term() > follower.term() && !said.isPre()) {
-            stepDown(turn);
-            follower.enter(said.term(), null, turn);
+        RaftMessage raftMessage = (RaftMessage) message;
+        if (raftMessage.term() > follower.term() && !raftMessage.isPreVote()) {
+            stepDown(effects);
+            follower.enterTerm(raftMessage.term(), null, effects);
         }
-        if (said.term() >= follower.term() + (said.isPre() ? 1 : 0)) {
-            take(from, said, turn);
-        } else if (said.asksForVote()) {
-            turn.send(from, new StaleTerm(seat.generation(), follower.term()));
+        if (raftMessage.term() >= follower.term() + (raftMessage.isPreVote() ? 1 : 0)) {
+            dispatch(from, raftMessage, effects);
+        } else if (raftMessage.isVoteRequest()) {
+            effects.send(from, new StaleTerm(context.generation(), follower.term()));
         }
     }
 
-    private void take(NodeId from, RaftMessage message, EffectsBuilder turn) {
+    private void dispatch(NodeId from, RaftMessage message, EffectsBuilder effects) {
         switch (message) {
-            case RequestVote request -> follower.vote(from, request, turn);
-            case Vote vote -> count(from, vote, turn);
+            case RequestVote request -> follower.vote(from, request, effects);
+            case Vote vote -> onVote(from, vote, effects);
             case AppendEntries append -> {
-                canvass = null;
-                follower.append(from, append, turn);
+                election = null;
+                follower.append(from, append, effects);
             }
             case InstallSnapshot install -> {
-                canvass = null;
-                follower.install(from, install, turn);
+                election = null;
+                follower.install(from, install, effects);
             }
-            case Appended answer -> {
+            case Appended response -> {
                 if (leader != null) {
-                    leader.appended(from, answer, turn);
-                    follower.save(turn);
+                    leader.onAppended(from, response, effects);
+                    follower.save(effects);
                 }
             }
             case StaleTerm _ -> {}
         }
     }
 
-    private void count(NodeId from, Vote vote, EffectsBuilder turn) {
+    private void onVote(NodeId from, Vote vote, EffectsBuilder effects) {
         boolean isWon =
-                canvass != null
-                        && canvass.request() instanceof RequestVote asked
-                        && asked.term() == vote.term()
-                        && asked.isPre() == vote.isPre()
-                        && canvass.isWonBy(from, vote.signature());
-        if (isWon && vote.isPre()) {
-            follower.enter(vote.term(), seat.self(), turn);
-            campaign(vote.term(), false, turn);
+                election != null
+                        && election.request() instanceof RequestVote request
+                        && request.term() == vote.term()
+                        && request.isPreVote() == vote.isPreVote()
+                        && election.recordVoteAndCheckMajority(from, vote.diskIdentity());
+        if (isWon && vote.isPreVote()) {
+            follower.enterTerm(vote.term(), context.self(), effects);
+            campaign(vote.term(), false, effects);
         } else if (isWon) {
-            canvass = null;
-            leader = new RaftLeader(seat, journal, vote.term(), turn);
+            election = null;
+            leader = new RaftLeader(context, journal, vote.term(), effects);
         }
     }
 
     @Override
-    public void resume(EffectsBuilder turn) {
+    public void afterInput(EffectsBuilder effects) {
         if (leader != null) {
-            leader.replicate(turn);
-            if (!leader.followers().confirm(turn)) {
-                stepDown(turn);
+            leader.replicate(effects);
+            if (!leader.followers().confirmLeadership(effects)) {
+                stepDown(effects);
             }
         }
     }
 
-    private void stepDown(EffectsBuilder turn) {
+    private void stepDown(EffectsBuilder effects) {
         if (leader != null) {
-            turn.mark(LogEvent.STEPPED_DOWN);
-            seat.leadership().lost(turn.nowNanos());
+            effects.recordEvent(LogEvent.STEPPED_DOWN);
+            context.electionTimer().onPreempted(effects.nowNanos());
         }
         leader = null;
-        canvass = null;
+        election = null;
     }
 
     @Override
-    public void confirm(EffectsBuilder turn) {
+    public void confirmLeadership(EffectsBuilder effects) {
         if (leader != null) {
-            leader.followers().wantConfirmation(turn);
-            resume(turn);
+            leader.followers().requestConfirmation(effects);
+            afterInput(effects);
         }
     }
 

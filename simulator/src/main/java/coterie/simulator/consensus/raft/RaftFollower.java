@@ -22,84 +22,84 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftFollower {
     private final Generation generation;
-    private final ElectionTimer leadership;
+    private final ElectionTimer electionTimer;
     private final Journal journal;
     private long term;
     private @Nullable NodeId votedFor;
     private RaftState saved;
 
-    RaftFollower(VoterContext seat, Journal journal, RaftState found) {
-        this.generation = seat.generation();
-        this.leadership = seat.leadership();
+    RaftFollower(VoterContext context, Journal journal, RaftState storedState) {
+        this.generation = context.generation();
+        this.electionTimer = context.electionTimer();
         this.journal = journal;
-        this.term = found.term();
-        this.votedFor = found.votedFor();
-        this.saved = found;
+        this.term = storedState.term();
+        this.votedFor = storedState.votedFor();
+        this.saved = storedState;
     }
 
     long term() {
         return term;
     }
 
-    void enter(long later, @Nullable NodeId vote, EffectsBuilder turn) {
-        term = later;
+    void enterTerm(long newTerm, @Nullable NodeId vote, EffectsBuilder effects) {
+        term = newTerm;
         votedFor = vote;
-        save(turn);
+        save(effects);
     }
 
     /**
      * Only a candidate whose history is not behind gets a vote, so each leader has all that is
      * committed (§5.4.1).
      */
-    void vote(NodeId candidate, RequestVote request, EffectsBuilder turn) {
-        boolean isFree =
-                request.isPre()
-                        ? !journal.hasLeader(turn)
+    void vote(NodeId candidate, RequestVote request, EffectsBuilder effects) {
+        boolean canVote =
+                request.isPreVote()
+                        ? !journal.hasRecentLeaderContact(effects)
                         : votedFor == null || votedFor.equals(candidate);
-        if (!isFree || request.last().isBefore(journal.last())) {
-            turn.mark(LogEvent.BALLOT_REFUSED);
+        if (!canVote || request.last().isBefore(journal.last())) {
+            effects.recordEvent(LogEvent.BALLOT_REFUSED);
             return;
         }
-        if (!request.isPre()) {
-            enter(term, candidate, turn);
-            leadership.postpone(turn.nowNanos());
+        if (!request.isPreVote()) {
+            enterTerm(term, candidate, effects);
+            electionTimer.postpone(effects.nowNanos());
         }
-        turn.send(
+        effects.send(
                 candidate,
-                new Vote(generation, request.term(), request.isPre(), journal.signature()));
+                new Vote(generation, request.term(), request.isPreVote(), journal.diskIdentity()));
     }
 
     /**
      * What lies beyond the items of this message may be an earlier leader's, so it is not committed
      * with them (§5.3).
      */
-    void append(NodeId leader, AppendEntries message, EffectsBuilder turn) {
-        boolean matches = journal.history().has(message.previous());
+    void append(NodeId leader, AppendEntries message, EffectsBuilder effects) {
+        boolean matches = journal.history().contains(message.previous());
         ItemId upTo =
                 matches ? journal.merge(message.previous(), message.items()) : journal.committed();
-        journal.commit(upTo.isBefore(message.committed()) ? upTo : message.committed(), turn);
-        answer(leader, matches, upTo, message.sentNanos(), turn);
+        journal.commit(upTo.isBefore(message.committed()) ? upTo : message.committed(), effects);
+        respond(leader, matches, upTo, message.sentNanos(), effects);
     }
 
-    void install(NodeId leader, InstallSnapshot message, EffectsBuilder turn) {
-        journal.install(message.checkpoint(), turn);
-        answer(leader, true, message.checkpoint().mark().stamp(), message.sentNanos(), turn);
+    void install(NodeId leader, InstallSnapshot message, EffectsBuilder effects) {
+        journal.install(message.checkpoint(), effects);
+        respond(leader, true, message.checkpoint().position().id(), message.sentNanos(), effects);
     }
 
-    private void answer(
-            NodeId leader, boolean matches, ItemId upTo, long sentNanos, EffectsBuilder turn) {
-        journal.heard(leader, turn);
-        save(turn);
-        turn.send(
+    private void respond(
+            NodeId leader, boolean matches, ItemId upTo, long sentNanos, EffectsBuilder effects) {
+        journal.recordLeaderContact(leader, effects);
+        save(effects);
+        effects.send(
                 leader,
-                new Appended(generation, term, matches, upTo, journal.signature(), sentNanos));
+                new Appended(generation, term, matches, upTo, journal.diskIdentity(), sentNanos));
     }
 
-    void save(EffectsBuilder turn) {
+    void save(EffectsBuilder effects) {
         RaftState state = new RaftState(term, votedFor, journal.history());
         if (!state.equals(saved)) {
             saved = state;
-            turn.persist(new StateWrite.Voted(state));
+            effects.persist(new StateWrite.Voted(state));
         }
     }
 }

@@ -20,22 +20,23 @@ import java.util.Objects;
 
 /** The Raft leader role, which replicates its history during one term (§5.3). */
 final class RaftLeader {
-    private final VoterContext seat;
+    private final VoterContext context;
     private final Journal journal;
     private final long term;
-    private final ItemId inherited;
+    private final ItemId lastInherited;
     private final Followers followers;
 
     /**
      * It begins with a no-op, since only an item of its own term can commit what it has inherited.
      */
-    RaftLeader(VoterContext seat, Journal journal, long term, EffectsBuilder turn) {
-        this.seat = seat;
+    RaftLeader(VoterContext context, Journal journal, long term, EffectsBuilder effects) {
+        this.context = context;
         this.journal = journal;
         this.term = term;
-        this.inherited = journal.last();
-        this.followers = new Followers(seat, journal, term, turn);
-        journal.merge(inherited, List.of(new HistoryItem(successor(inherited), null, null)));
+        this.lastInherited = journal.last();
+        this.followers = new Followers(context, journal, term, effects);
+        journal.merge(
+                lastInherited, List.of(new HistoryItem(successor(lastInherited), null, null)));
     }
 
     Followers followers() {
@@ -46,64 +47,68 @@ final class RaftLeader {
         return new ItemId(term, last.number() + 1);
     }
 
-    void appended(NodeId from, Appended answer, EffectsBuilder turn) {
+    void onAppended(NodeId from, Appended response, EffectsBuilder effects) {
         FollowerProgress follower =
-                followers.heard(from, answer.signature(), answer.sentNanos(), turn);
+                followers.recordResponse(
+                        from, response.diskIdentity(), response.sentNanos(), effects);
         if (follower == null) {
             return;
         }
-        if (answer.matches()) {
-            follower.matches(answer.upTo());
+        if (response.matches()) {
+            follower.advanceMatched(response.upTo());
         } else {
-            follower.rewind(answer.upTo(), answer.sentNanos(), turn);
+            follower.rewind(response.upTo(), response.sentNanos(), effects);
         }
         // An earlier term's item may be overwritten although a majority has it (figure 8).
-        ItemId replicated = followers.replicated();
+        ItemId replicated = followers.lastReplicatedByMajority();
         if (replicated != null && replicated.term() == term) {
-            followers.commit(replicated, turn);
+            followers.commit(replicated, effects);
         }
     }
 
     /**
      * Appends what waits, and sends each follower what is new to it, without waiting for answers.
      */
-    void replicate(EffectsBuilder turn) {
-        new AppendPlanner(seat, journal, followers).append(this::successor, turn);
-        followers.all(turn).forEach((node, follower) -> replicate(node, follower, turn));
+    void replicate(EffectsBuilder effects) {
+        new AppendPlanner(context, journal, followers).appendReadyItems(this::successor, effects);
+        followers
+                .progressByNode(effects)
+                .forEach((node, follower) -> replicate(node, follower, effects));
     }
 
-    private void replicate(NodeId node, FollowerProgress follower, EffectsBuilder turn) {
-        ItemId previous = Objects.requireNonNullElse(follower.sent(), inherited);
+    private void replicate(NodeId node, FollowerProgress follower, EffectsBuilder effects) {
+        ItemId previous = Objects.requireNonNullElse(follower.lastSent(), lastInherited);
         Checkpoint checkpoint = journal.checkpointFor(previous);
         if (checkpoint != null) {
-            turn.send(
+            effects.send(
                     node,
-                    new InstallSnapshot(seat.generation(), term, checkpoint, turn.nowNanos()));
-            follower.sent(checkpoint.mark().stamp(), turn);
-        } else if (follower.tell(journal.committed())
+                    new InstallSnapshot(
+                            context.generation(), term, checkpoint, effects.nowNanos()));
+            follower.recordSent(checkpoint.position().id(), effects);
+        } else if (follower.advanceAnnouncedCommit(journal.committed())
                 || previous.isBefore(journal.last())
-                || followers.isDue(follower, turn)) {
+                || followers.isHeartbeatDue(follower, effects)) {
             List<HistoryItem> items = batchAfter(previous);
-            turn.send(
+            effects.send(
                     node,
                     new AppendEntries(
-                            seat.generation(),
+                            context.generation(),
                             term,
                             previous,
                             items,
                             journal.committed(),
-                            turn.nowNanos()));
-            follower.sent(items.isEmpty() ? previous : items.getLast().stamp(), turn);
+                            effects.nowNanos()));
+            follower.recordSent(items.isEmpty() ? previous : items.getLast().id(), effects);
         }
     }
 
     private List<HistoryItem> batchAfter(ItemId previous) {
         List<HistoryItem> batch = new ArrayList<>();
         long bytes = 0;
-        for (HistoryItem item : journal.history().after(previous)) {
+        for (HistoryItem item : journal.history().itemsAfter(previous)) {
             Entry entry = item.entry();
             bytes += entry == null ? Entry.OVERHEAD_BYTES : entry.sizeBytes();
-            if (bytes > seat.settings().batchBytes() && !batch.isEmpty()) {
+            if (bytes > context.settings().batchBytes() && !batch.isEmpty()) {
                 break;
             }
             batch.add(item);

@@ -15,23 +15,23 @@ public sealed interface RaftMessage extends LogMessage {
     long term();
 
     /** Whether it belongs to a pre-vote, which changes nothing (Ongaro's thesis, §9.6). */
-    default boolean isPre() {
+    default boolean isPreVote() {
         return false;
     }
 
     @Override
-    default boolean asksForVote() {
+    default boolean isVoteRequest() {
         return this instanceof RequestVote
                 || this instanceof AppendEntries
                 || this instanceof InstallSnapshot;
     }
 
     /** A candidate's request for a vote, with the identifier of its last item. */
-    record RequestVote(Generation generation, long term, boolean isPre, ItemId last)
+    record RequestVote(Generation generation, long term, boolean isPreVote, ItemId last)
             implements RaftMessage {}
 
     /** A granted vote, which is already durable. A voter that denies its vote does not respond. */
-    record Vote(Generation generation, long term, boolean isPre, DiskIdentity signature)
+    record Vote(Generation generation, long term, boolean isPreVote, DiskIdentity diskIdentity)
             implements RaftMessage {}
 
     /** Items to append after {@code previous}. Without items it is a heartbeat. */
@@ -64,7 +64,7 @@ public sealed interface RaftMessage extends LogMessage {
             long term,
             boolean matches,
             ItemId upTo,
-            DiskIdentity signature,
+            DiskIdentity diskIdentity,
             long sentNanos)
             implements RaftMessage {}
 

@@ -13,9 +13,9 @@ import coterie.simulator.consensus.history.VoteCollector;
 import coterie.simulator.consensus.zab.ZabMessage.Ack;
 import coterie.simulator.consensus.zab.ZabMessage.AckEpoch;
 import coterie.simulator.consensus.zab.ZabMessage.CurrentEpoch;
+import coterie.simulator.consensus.zab.ZabMessage.LeaderMessage;
 import coterie.simulator.consensus.zab.ZabMessage.Looking;
 import coterie.simulator.consensus.zab.ZabMessage.NewEpoch;
-import coterie.simulator.consensus.zab.ZabMessage.OfLeader;
 import coterie.simulator.consensus.zab.ZabMessage.StaleEpoch;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,54 +27,56 @@ import org.jspecify.annotations.Nullable;
  * proceeds.
  */
 public final class Zab implements Voter {
-    private final VoterContext seat;
+    private final VoterContext context;
     private final Journal journal;
     private final ZabFollower follower;
     private final SortedMap<NodeId, AckEpoch> promises = new TreeMap<>();
     private long highestEpoch;
-    private @Nullable VoteCollector canvass;
+    private @Nullable VoteCollector election;
     private @Nullable ZabLeader leader;
 
-    public Zab(VoterContext seat, DurableState found) {
-        ZabState state = ZabState.of(found);
-        this.seat = seat;
-        this.journal = new Journal(seat, state.history());
-        this.follower = new ZabFollower(seat, journal, state);
+    public Zab(VoterContext context, DurableState storedState) {
+        ZabState state = ZabState.of(storedState);
+        this.context = context;
+        this.journal = new Journal(context, state.history());
+        this.follower = new ZabFollower(context, journal, state);
     }
 
     /** The paper leaves the choice of a candidate to an oracle, which is a random time-out here. */
     @Override
-    public void tick(EffectsBuilder turn) {
-        if (leader == null && seat.leadership().isDue(turn.nowNanos()) && journal.mayLead()) {
-            seat.leadership().postpone(turn.nowNanos());
-            canvass =
+    public void tick(EffectsBuilder effects) {
+        if (leader == null
+                && context.electionTimer().isDue(effects.nowNanos())
+                && journal.canLead()) {
+            context.electionTimer().postpone(effects.nowNanos());
+            election =
                     new VoteCollector(
                             journal.voters(),
-                            new Looking(seat.generation(), follower.recency()),
-                            turn);
-        } else if (canvass != null) {
-            canvass.askAgainAfter(seat.settings().retryNanos(), turn);
+                            new Looking(context.generation(), follower.recency()),
+                            effects);
+        } else if (election != null) {
+            election.resendIfDue(context.settings().retryNanos(), effects);
         }
     }
 
     @Override
-    public void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
+    public void receive(NodeId from, LogMessage message, EffectsBuilder effects) {
         if (message instanceof Inform inform) {
-            seat.learner().chosen(from, inform.slot(), inform.entry(), turn);
+            context.learner().onChosen(from, inform.slot(), inform.entry(), effects);
             return;
         }
         switch ((ZabMessage) message) {
-            case Looking offer -> follower.support(from, offer, turn);
-            case CurrentEpoch support -> supported(from, support, turn);
-            case OfLeader said -> follow(from, said, turn);
-            case AckEpoch promise -> promised(from, promise, turn);
+            case Looking candidacy -> follower.onLooking(from, candidacy, effects);
+            case CurrentEpoch support -> onCurrentEpoch(from, support, effects);
+            case LeaderMessage leaderMessage -> onLeaderMessage(from, leaderMessage, effects);
+            case AckEpoch promise -> onAckEpoch(from, promise, effects);
             case Ack ack -> {
                 if (leader != null && ack.epoch() == follower.acceptedEpoch()) {
-                    leader.acknowledged(from, ack, turn);
-                    follower.save(turn);
+                    leader.onAck(from, ack, effects);
+                    follower.save(effects);
                 }
             }
-            case StaleEpoch stale -> heardOf(stale.acceptedEpoch(), null, turn);
+            case StaleEpoch stale -> adoptEpochIfNewer(stale.acceptedEpoch(), null, effects);
         }
     }
 
@@ -82,85 +84,85 @@ public final class Zab implements Voter {
      * The candidate promises the epoch to itself first, so that no later life of it uses the same
      * one.
      */
-    private void supported(NodeId from, CurrentEpoch support, EffectsBuilder turn) {
+    private void onCurrentEpoch(NodeId from, CurrentEpoch support, EffectsBuilder effects) {
         highestEpoch = Math.max(highestEpoch, support.acceptedEpoch());
-        if (canvass != null
-                && canvass.request() instanceof Looking
-                && canvass.isWonBy(from, support.signature())) {
+        if (election != null
+                && election.request() instanceof Looking
+                && election.recordVoteAndCheckMajority(from, support.diskIdentity())) {
             long epoch = Math.max(highestEpoch, follower.acceptedEpoch()) + 1;
-            follower.promise(epoch, seat.self(), turn);
+            follower.promise(epoch, context.self(), effects);
             promises.clear();
-            canvass =
+            election =
                     new VoteCollector(
                             journal.voters(),
-                            new NewEpoch(seat.generation(), epoch, turn.nowNanos()),
-                            turn);
+                            new NewEpoch(context.generation(), epoch, effects.nowNanos()),
+                            effects);
         }
     }
 
-    private void promised(NodeId from, AckEpoch promise, EffectsBuilder turn) {
+    private void onAckEpoch(NodeId from, AckEpoch promise, EffectsBuilder effects) {
         if (promise.epoch() != follower.acceptedEpoch()) {
-            turn.mark(LogEvent.STALE_ANSWER);
+            effects.recordEvent(LogEvent.STALE_ANSWER);
         } else if (leader != null) {
-            leader.synchronise(from, promise, turn);
-        } else if (canvass != null
-                && canvass.request() instanceof NewEpoch
-                && promise.isFirst()
+            leader.synchronise(from, promise, effects);
+        } else if (election != null
+                && election.request() instanceof NewEpoch
+                && promise.isPromisedToRecipient()
                 && !follower.recency().isBehind(promise.recency())) {
             promises.put(from, promise);
-            if (canvass.isWonBy(from, promise.signature())) {
-                ZabLeader elected = new ZabLeader(seat, journal, promise.epoch(), turn);
-                follower.lead(turn);
-                promises.forEach((node, one) -> elected.synchronise(node, one, turn));
+            if (election.recordVoteAndCheckMajority(from, promise.diskIdentity())) {
+                ZabLeader elected = new ZabLeader(context, journal, promise.epoch(), effects);
+                follower.onElected(effects);
+                promises.forEach((node, ack) -> elected.synchronise(node, ack, effects));
                 leader = elected;
-                canvass = null;
+                election = null;
             }
         }
     }
 
-    private void follow(NodeId from, OfLeader said, EffectsBuilder turn) {
-        if (said.epoch() < follower.acceptedEpoch()) {
-            turn.send(from, new StaleEpoch(seat.generation(), follower.acceptedEpoch()));
+    private void onLeaderMessage(NodeId from, LeaderMessage leaderMessage, EffectsBuilder effects) {
+        if (leaderMessage.epoch() < follower.acceptedEpoch()) {
+            effects.send(from, new StaleEpoch(context.generation(), follower.acceptedEpoch()));
             return;
         }
-        heardOf(said.epoch(), from, turn);
-        if (!(said instanceof NewEpoch)) {
-            canvass = null;
+        adoptEpochIfNewer(leaderMessage.epoch(), from, effects);
+        if (!(leaderMessage instanceof NewEpoch)) {
+            election = null;
         }
-        follower.follow(from, said, turn);
+        follower.onLeaderMessage(from, leaderMessage, effects);
     }
 
-    private void heardOf(long epoch, @Nullable NodeId candidate, EffectsBuilder turn) {
+    private void adoptEpochIfNewer(long epoch, @Nullable NodeId candidate, EffectsBuilder effects) {
         if (epoch > follower.acceptedEpoch()) {
-            stepDown(turn);
-            follower.promise(epoch, candidate, turn);
+            stepDown(effects);
+            follower.promise(epoch, candidate, effects);
         }
     }
 
     @Override
-    public void resume(EffectsBuilder turn) {
+    public void afterInput(EffectsBuilder effects) {
         if (leader != null) {
-            leader.broadcast(turn);
-            if (!leader.followers().confirm(turn)) {
-                stepDown(turn);
+            leader.broadcast(effects);
+            if (!leader.followers().confirmLeadership(effects)) {
+                stepDown(effects);
             }
         }
     }
 
-    private void stepDown(EffectsBuilder turn) {
+    private void stepDown(EffectsBuilder effects) {
         if (leader != null) {
-            turn.mark(LogEvent.STEPPED_DOWN);
-            seat.leadership().lost(turn.nowNanos());
+            effects.recordEvent(LogEvent.STEPPED_DOWN);
+            context.electionTimer().onPreempted(effects.nowNanos());
         }
         leader = null;
-        canvass = null;
+        election = null;
     }
 
     @Override
-    public void confirm(EffectsBuilder turn) {
+    public void confirmLeadership(EffectsBuilder effects) {
         if (leader != null) {
-            leader.followers().wantConfirmation(turn);
-            resume(turn);
+            leader.followers().requestConfirmation(effects);
+            afterInput(effects);
         }
     }
 

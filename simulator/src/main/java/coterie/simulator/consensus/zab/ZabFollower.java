@@ -13,10 +13,10 @@ import coterie.simulator.consensus.zab.ZabMessage.Ack;
 import coterie.simulator.consensus.zab.ZabMessage.AckEpoch;
 import coterie.simulator.consensus.zab.ZabMessage.Commit;
 import coterie.simulator.consensus.zab.ZabMessage.CurrentEpoch;
+import coterie.simulator.consensus.zab.ZabMessage.LeaderMessage;
 import coterie.simulator.consensus.zab.ZabMessage.Looking;
 import coterie.simulator.consensus.zab.ZabMessage.NewEpoch;
 import coterie.simulator.consensus.zab.ZabMessage.NewLeader;
-import coterie.simulator.consensus.zab.ZabMessage.OfLeader;
 import coterie.simulator.consensus.zab.ZabMessage.Ping;
 import coterie.simulator.consensus.zab.ZabMessage.Proposal;
 import java.util.List;
@@ -27,20 +27,20 @@ import org.jspecify.annotations.Nullable;
  * adopts a leader's whole history before it accepts any of that leader's proposals.
  */
 final class ZabFollower {
-    private final VoterContext seat;
+    private final VoterContext context;
     private final Journal journal;
     private long acceptedEpoch;
     private @Nullable NodeId promisedTo;
     private long currentEpoch;
     private ZabState saved;
 
-    ZabFollower(VoterContext seat, Journal journal, ZabState found) {
-        this.seat = seat;
+    ZabFollower(VoterContext context, Journal journal, ZabState storedState) {
+        this.context = context;
         this.journal = journal;
-        this.acceptedEpoch = found.acceptedEpoch();
-        this.promisedTo = found.promisedTo();
-        this.currentEpoch = found.currentEpoch();
-        this.saved = found;
+        this.acceptedEpoch = storedState.acceptedEpoch();
+        this.promisedTo = storedState.promisedTo();
+        this.currentEpoch = storedState.currentEpoch();
+        this.saved = storedState;
     }
 
     long acceptedEpoch() {
@@ -51,54 +51,54 @@ final class ZabFollower {
         return new Recency(currentEpoch, journal.last());
     }
 
-    void support(NodeId candidate, Looking offer, EffectsBuilder turn) {
-        if (journal.hasLeader(turn) || offer.recency().isBehind(recency())) {
-            turn.mark(LogEvent.BALLOT_REFUSED);
+    void onLooking(NodeId candidate, Looking candidacy, EffectsBuilder effects) {
+        if (journal.hasRecentLeaderContact(effects) || candidacy.recency().isBehind(recency())) {
+            effects.recordEvent(LogEvent.BALLOT_REFUSED);
         } else {
-            turn.send(
+            effects.send(
                     candidate,
-                    new CurrentEpoch(seat.generation(), acceptedEpoch, journal.signature()));
+                    new CurrentEpoch(context.generation(), acceptedEpoch, journal.diskIdentity()));
         }
     }
 
-    void promise(long later, @Nullable NodeId candidate, EffectsBuilder turn) {
-        acceptedEpoch = later;
+    void promise(long newEpoch, @Nullable NodeId candidate, EffectsBuilder effects) {
+        acceptedEpoch = newEpoch;
         promisedTo = candidate;
-        seat.leadership().postpone(turn.nowNanos());
-        save(turn);
+        context.electionTimer().postpone(effects.nowNanos());
+        save(effects);
     }
 
     /** Takes a message of the epoch that it has promised. */
-    void follow(NodeId leader, OfLeader message, EffectsBuilder turn) {
+    void onLeaderMessage(NodeId leader, LeaderMessage message, EffectsBuilder effects) {
         switch (message) {
-            case NewEpoch offer -> ackEpoch(leader, offer.sentNanos(), turn);
-            case NewLeader start -> synchronise(leader, start, turn);
+            case NewEpoch newEpoch -> ackEpoch(leader, newEpoch.sentNanos(), effects);
+            case NewLeader newLeader -> synchronise(leader, newLeader, effects);
             case Proposal proposal ->
                     accept(
                             leader,
                             proposal.previous(),
                             List.of(proposal.item()),
                             proposal.sentNanos(),
-                            turn);
-            case Commit commit -> deliver(commit.upTo(), turn);
+                            effects);
+            case Commit commit -> commitIfSynchronised(commit.upTo(), effects);
             case Ping ping -> {
-                deliver(ping.committed(), turn);
-                accept(leader, ping.last(), List.of(), ping.sentNanos(), turn);
+                commitIfSynchronised(ping.committed(), effects);
+                accept(leader, ping.last(), List.of(), ping.sentNanos(), effects);
             }
         }
-        save(turn);
+        save(effects);
     }
 
-    private void ackEpoch(NodeId leader, long sentNanos, EffectsBuilder turn) {
-        turn.send(
+    private void ackEpoch(NodeId leader, long sentNanos, EffectsBuilder effects) {
+        effects.send(
                 leader,
                 new AckEpoch(
-                        seat.generation(),
+                        context.generation(),
                         acceptedEpoch,
                         leader.equals(promisedTo),
                         recency(),
                         journal.committed(),
-                        journal.signature(),
+                        journal.diskIdentity(),
                         sentNanos));
     }
 
@@ -106,22 +106,22 @@ final class ZabFollower {
      * History and epoch reach the disk in one write: the epoch alone would make an old history pass
      * for the latest.
      */
-    private void synchronise(NodeId leader, NewLeader start, EffectsBuilder turn) {
-        Checkpoint checkpoint = start.checkpoint();
+    private void synchronise(NodeId leader, NewLeader newLeader, EffectsBuilder effects) {
+        Checkpoint checkpoint = newLeader.checkpoint();
         if (checkpoint != null) {
-            journal.install(checkpoint, turn);
+            journal.install(checkpoint, effects);
         }
-        if (!isSynchronised() && journal.history().has(start.previous())) {
-            journal.cutAfter(journal.merge(start.previous(), start.items()));
+        if (!isSynchronised() && journal.history().contains(newLeader.previous())) {
+            journal.truncateAfter(journal.merge(newLeader.previous(), newLeader.items()));
             currentEpoch = acceptedEpoch;
         }
-        accept(leader, start.previous(), start.items(), start.sentNanos(), turn);
+        accept(leader, newLeader.previous(), newLeader.items(), newLeader.sentNanos(), effects);
     }
 
     /** Its own history is that of the epoch which it has won. */
-    void lead(EffectsBuilder turn) {
+    void onElected(EffectsBuilder effects) {
         currentEpoch = acceptedEpoch;
-        save(turn);
+        save(effects);
     }
 
     private boolean isSynchronised() {
@@ -137,34 +137,34 @@ final class ZabFollower {
             ItemId previous,
             List<HistoryItem> items,
             long sentNanos,
-            EffectsBuilder turn) {
-        journal.heard(leader, turn);
-        if (isSynchronised() && journal.history().has(previous)) {
+            EffectsBuilder effects) {
+        journal.recordLeaderContact(leader, effects);
+        if (isSynchronised() && journal.history().contains(previous)) {
             journal.merge(previous, items);
-            turn.send(
+            effects.send(
                     leader,
                     new Ack(
-                            seat.generation(),
+                            context.generation(),
                             currentEpoch,
                             journal.last(),
-                            journal.signature(),
+                            journal.diskIdentity(),
                             sentNanos));
         } else {
-            ackEpoch(leader, sentNanos, turn);
+            ackEpoch(leader, sentNanos, effects);
         }
     }
 
-    private void deliver(ItemId upTo, EffectsBuilder turn) {
+    private void commitIfSynchronised(ItemId upTo, EffectsBuilder effects) {
         if (isSynchronised()) {
-            journal.commit(upTo, turn);
+            journal.commit(upTo, effects);
         }
     }
 
-    void save(EffectsBuilder turn) {
+    void save(EffectsBuilder effects) {
         ZabState state = new ZabState(acceptedEpoch, promisedTo, currentEpoch, journal.history());
         if (!state.equals(saved)) {
             saved = state;
-            turn.persist(new StateWrite.Voted(state));
+            effects.persist(new StateWrite.Voted(state));
         }
     }
 }

@@ -24,16 +24,16 @@ import coterie.simulator.consensus.zab.ZabMessage.Proposal;
  * like that of Raft's figure 8.
  */
 final class ZabLeader {
-    private final VoterContext seat;
+    private final VoterContext context;
     private final Journal journal;
     private final long epoch;
     private final Followers followers;
 
-    ZabLeader(VoterContext seat, Journal journal, long epoch, EffectsBuilder turn) {
-        this.seat = seat;
+    ZabLeader(VoterContext context, Journal journal, long epoch, EffectsBuilder effects) {
+        this.context = context;
         this.journal = journal;
         this.epoch = epoch;
-        this.followers = new Followers(seat, journal, epoch, turn);
+        this.followers = new Followers(context, journal, epoch, effects);
     }
 
     Followers followers() {
@@ -41,34 +41,35 @@ final class ZabLeader {
     }
 
     /** What the follower has committed is common to both, so the rest is all that it needs. */
-    void synchronise(NodeId node, AckEpoch answer, EffectsBuilder turn) {
+    void synchronise(NodeId node, AckEpoch ack, EffectsBuilder effects) {
         FollowerProgress follower =
-                followers.heard(node, answer.signature(), answer.sentNanos(), turn);
-        if (follower != null && follower.rewind(answer.committed(), answer.sentNanos(), turn)) {
-            Checkpoint checkpoint = journal.checkpointFor(answer.committed());
-            ItemId previous = checkpoint == null ? answer.committed() : checkpoint.mark().stamp();
-            turn.send(
+                followers.recordResponse(node, ack.diskIdentity(), ack.sentNanos(), effects);
+        if (follower != null && follower.rewind(ack.committed(), ack.sentNanos(), effects)) {
+            Checkpoint checkpoint = journal.checkpointFor(ack.committed());
+            ItemId previous = checkpoint == null ? ack.committed() : checkpoint.position().id();
+            effects.send(
                     node,
                     new NewLeader(
-                            seat.generation(),
+                            context.generation(),
                             epoch,
                             checkpoint,
                             previous,
-                            journal.history().after(previous),
-                            turn.nowNanos()));
-            follower.sent(journal.last(), turn);
-            follower.tell(previous);
+                            journal.history().itemsAfter(previous),
+                            effects.nowNanos()));
+            follower.recordSent(journal.last(), effects);
+            follower.advanceAnnouncedCommit(previous);
         }
     }
 
-    void acknowledged(NodeId node, Ack ack, EffectsBuilder turn) {
-        FollowerProgress follower = followers.heard(node, ack.signature(), ack.sentNanos(), turn);
+    void onAck(NodeId node, Ack ack, EffectsBuilder effects) {
+        FollowerProgress follower =
+                followers.recordResponse(node, ack.diskIdentity(), ack.sentNanos(), effects);
         if (follower != null) {
-            follower.matches(ack.upTo());
+            follower.advanceMatched(ack.upTo());
         }
-        ItemId replicated = followers.replicated();
+        ItemId replicated = followers.lastReplicatedByMajority();
         if (replicated != null) {
-            followers.commit(replicated, turn);
+            followers.commit(replicated, effects);
         }
     }
 
@@ -76,39 +77,42 @@ final class ZabLeader {
      * Appends what waits, and sends each follower what is new to it; the counter begins again in
      * each epoch.
      */
-    void broadcast(EffectsBuilder turn) {
-        new AppendPlanner(seat, journal, followers)
-                .append(
+    void broadcast(EffectsBuilder effects) {
+        new AppendPlanner(context, journal, followers)
+                .appendReadyItems(
                         last -> new ItemId(epoch, last.term() == epoch ? last.number() + 1 : 1),
-                        turn);
-        followers.all(turn).forEach((node, follower) -> send(node, follower, turn));
+                        effects);
+        followers
+                .progressByNode(effects)
+                .forEach((node, follower) -> send(node, follower, effects));
     }
 
-    private void send(NodeId node, FollowerProgress follower, EffectsBuilder turn) {
-        ItemId sent = follower.sent();
+    private void send(NodeId node, FollowerProgress follower, EffectsBuilder effects) {
+        ItemId sent = follower.lastSent();
         if (sent != null) {
-            if (follower.tell(journal.committed())) {
-                turn.send(node, new Commit(seat.generation(), epoch, journal.committed()));
+            if (follower.advanceAnnouncedCommit(journal.committed())) {
+                effects.send(node, new Commit(context.generation(), epoch, journal.committed()));
             }
-            for (HistoryItem item : journal.history().after(sent)) {
-                turn.send(
-                        node, new Proposal(seat.generation(), epoch, sent, item, turn.nowNanos()));
-                sent = item.stamp();
-                follower.sent(sent, turn);
+            for (HistoryItem item : journal.history().itemsAfter(sent)) {
+                effects.send(
+                        node,
+                        new Proposal(context.generation(), epoch, sent, item, effects.nowNanos()));
+                sent = item.id();
+                follower.recordSent(sent, effects);
             }
         }
-        if (followers.isDue(follower, turn)) {
-            turn.send(
+        if (followers.isHeartbeatDue(follower, effects)) {
+            effects.send(
                     node,
                     sent == null
-                            ? new NewEpoch(seat.generation(), epoch, turn.nowNanos())
+                            ? new NewEpoch(context.generation(), epoch, effects.nowNanos())
                             : new Ping(
-                                    seat.generation(),
+                                    context.generation(),
                                     epoch,
                                     sent,
                                     journal.committed(),
-                                    turn.nowNanos()));
-            follower.sent(sent, turn);
+                                    effects.nowNanos()));
+            follower.recordSent(sent, effects);
         }
     }
 }

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface ZabMessage extends LogMessage {
     @Override
-    default boolean asksForVote() {
-        return this instanceof Looking || this instanceof OfLeader;
+    default boolean isVoteRequest() {
+        return this instanceof Looking || this instanceof LeaderMessage;
     }
 
     /** A message from the leader or prospective leader of an epoch. */
-    sealed interface OfLeader extends ZabMessage {
+    sealed interface LeaderMessage extends ZabMessage {
         long epoch();
     }
 
@@ -32,24 +32,24 @@ public sealed interface ZabMessage extends LogMessage {
      * Discovery: the sender supports the candidate, and reports the last epoch that it has
      * promised.
      */
-    record CurrentEpoch(Generation generation, long acceptedEpoch, DiskIdentity signature)
+    record CurrentEpoch(Generation generation, long acceptedEpoch, DiskIdentity diskIdentity)
             implements ZabMessage {}
 
     /** Asks for a promise to accept nothing from an earlier epoch. */
-    record NewEpoch(Generation generation, long epoch, long sentNanos) implements OfLeader {}
+    record NewEpoch(Generation generation, long epoch, long sentNanos) implements LeaderMessage {}
 
     /**
      * The sender has promised the epoch and awaits synchronisation.
      *
-     * @param isFirst whether the sender has promised this epoch to no other candidate
+     * @param isPromisedToRecipient whether the sender has promised this epoch to no other candidate
      */
     record AckEpoch(
             Generation generation,
             long epoch,
-            boolean isFirst,
+            boolean isPromisedToRecipient,
             Recency recency,
             ItemId committed,
-            DiskIdentity signature,
+            DiskIdentity diskIdentity,
             long sentNanos)
             implements ZabMessage {}
 
@@ -61,7 +61,7 @@ public sealed interface ZabMessage extends LogMessage {
             ItemId previous,
             List<HistoryItem> items,
             long sentNanos)
-            implements OfLeader {
+            implements LeaderMessage {
         @Override
         public @Nullable Snapshot snapshot() {
             return checkpoint == null ? null : checkpoint.snapshot();
@@ -74,19 +74,23 @@ public sealed interface ZabMessage extends LogMessage {
      */
     record Proposal(
             Generation generation, long epoch, ItemId previous, HistoryItem item, long sentNanos)
-            implements OfLeader {}
+            implements LeaderMessage {}
 
     /** The sender has durably stored this epoch's history up to {@code upTo}. */
     record Ack(
-            Generation generation, long epoch, ItemId upTo, DiskIdentity signature, long sentNanos)
+            Generation generation,
+            long epoch,
+            ItemId upTo,
+            DiskIdentity diskIdentity,
+            long sentNanos)
             implements ZabMessage {}
 
     /** Tells a follower to deliver all transactions up to {@code upTo}. */
-    record Commit(Generation generation, long epoch, ItemId upTo) implements OfLeader {}
+    record Commit(Generation generation, long epoch, ItemId upTo) implements LeaderMessage {}
 
     /** A heartbeat, which shows a follower what it has missed. */
     record Ping(Generation generation, long epoch, ItemId last, ItemId committed, long sentNanos)
-            implements OfLeader {}
+            implements LeaderMessage {}
 
     /** The sender has promised this later epoch. */
     record StaleEpoch(Generation generation, long acceptedEpoch) implements ZabMessage {}

@@ -1,0 +1,161 @@
+package coterie.benchmarks.endtoend;
+
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.harness.TableOptions;
+import coterie.benchmarks.load.JvmFlags;
+import coterie.benchmarks.load.ProcessCluster;
+import coterie.benchmarks.load.SystemUnderTest;
+import coterie.benchmarks.peers.Cassandra;
+import coterie.benchmarks.peers.Etcd;
+import coterie.benchmarks.peers.ExternalStore;
+import coterie.benchmarks.peers.Redis;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The {@code ./coterie bench peers} command, which compares Coterie with etcd, Redis and Cassandra.
+ */
+@Command(
+        name = "peers",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = {
+            "Compares Coterie with etcd, Redis and Cassandra, if they are installed.",
+            "It starts three nodes of each on loopback, warms them up, and measures them in interleaved runs."
+        },
+        footer = "coterie bench peers --short")
+public final class StoreComparisonCommand extends BenchmarkCommand {
+    @Option(
+            names = "--only",
+            split = ",",
+            paramLabel = "STORE",
+            description = "etcd, redis, cassandra, or none. Default: all that are installed.")
+    private List<Store> only = List.of();
+
+    @Option(
+            names = "--cassandra",
+            paramLabel = "DIR",
+            description = "The directory with Cassandra's jars. Default: ${DEFAULT-VALUE}.")
+    private Path cassandraJars = Path.of("benchmarks/target/cassandra");
+
+    @Option(
+            names = "--cassandra-java",
+            paramLabel = "PROGRAM",
+            description =
+                    "The java program of a JDK 11 or 17, for Cassandra. Default: ${DEFAULT-VALUE}.")
+    private String cassandraJava = "java";
+
+    @Mixin private final TestbedOptions options = new TestbedOptions();
+    @Mixin private final TableOptions tables = new TableOptions();
+
+    /** The stores that the command line accepts. */
+    enum Store {
+        cassandra,
+        etcd,
+        redis,
+        none
+    }
+
+    /** Made by the command line. */
+    public StoreComparisonCommand() {}
+
+    @Override
+    protected int run() throws InterruptedException {
+        List<ProcessCluster> runningClusters = new ArrayList<>();
+        try {
+            Testbed testbed =
+                    options.createTestbed(options.experimentSize(), new ProgressPrinter(err()));
+            List<String> setupNotes =
+                    new ArrayList<>(
+                            List.of(
+                                    format(
+                                            "three nodes of each; 64 clients with a connection each; "
+                                                    + "%,d %s keys of 1 KiB",
+                                            testbed.size().keyCountFor(Testbed.VALUE_BYTES),
+                                            testbed.distribution()),
+                                    "Coterie: defaults, R = W = 2, `strict`, last-write-wins, at any node"));
+            Map<String, SystemUnderTest> otherStores = new LinkedHashMap<>();
+            for (ExternalStore store : selectedStores()) {
+                String installCommand = store.installCommandIfMissing();
+                setupNotes.add(
+                        store.name()
+                                + ": "
+                                + (installCommand == null
+                                        ? store.describeSetup()
+                                        : "not installed (`" + installCommand + "`)"));
+                testbed.progress().println(setupNotes.getLast());
+                if (installCommand == null) {
+                    runningClusters.add(new ProcessCluster());
+                    otherStores.put(store.name(), store.start(runningClusters.getLast()));
+                } else if (!only.isEmpty()) {
+                    return 1;
+                }
+            }
+            ExperimentReport report =
+                    new ExperimentReport(measure(testbed, otherStores, runningClusters));
+            tables.write(
+                    "peers",
+                    out -> {
+                        setupNotes.forEach(line -> out.println("- " + line));
+                        report.markdown(out);
+                    },
+                    report::csv,
+                    Map.of());
+            return 0;
+        } catch (IOException e) {
+            return fail("the comparison failed: " + e.getMessage());
+        } finally {
+            runningClusters.forEach(ProcessCluster::close);
+        }
+    }
+
+    private List<ExternalStore> selectedStores() {
+        Map<Store, ExternalStore> stores =
+                new EnumMap<>(
+                        Map.of(
+                                Store.cassandra,
+                                new Cassandra(cassandraJars, cassandraJava),
+                                Store.etcd,
+                                new Etcd(),
+                                Store.redis,
+                                new Redis()));
+        stores.keySet().removeIf(store -> !only.isEmpty() && !only.contains(store));
+        return List.copyOf(stores.values());
+    }
+
+    private static List<ExperimentResult> measure(
+            Testbed testbed,
+            Map<String, SystemUnderTest> otherStores,
+            List<ProcessCluster> otherClusters)
+            throws IOException, InterruptedException {
+        try (ProcessCluster cluster = testbed.startNodes();
+                ProcessCluster bareServer =
+                        new ProcessCluster()
+                                .startBareServer(
+                                        Testbed.VALUE_BYTES,
+                                        Runtime.getRuntime().availableProcessors(),
+                                        JvmFlags.ofFirstReadableProcess(
+                                                cluster.allNodes().cpuTime().pids()))) {
+            cluster.setBucketProperties(
+                    StoreComparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
+            StoreComparison comparison =
+                    new StoreComparison(testbed, cluster.allNodes(), otherStores);
+            List<ExperimentResult> sections = new ArrayList<>(comparison.compareWithOtherStores());
+            otherClusters.forEach(ProcessCluster::close);
+            otherClusters.clear();
+            sections.addAll(comparison.measureCoterieAlone(bareServer.allNodes()));
+            return sections;
+        }
+    }
+}

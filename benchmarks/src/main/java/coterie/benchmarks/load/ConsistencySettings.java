@@ -1,0 +1,74 @@
+package coterie.benchmarks.load;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The consistency settings of each request, as values of {@code Coterie-} headers. An omitted
+ * setting takes the bucket's default.
+ *
+ * @param isStrong whether requests go to strong keys, which accept no setting but the timeout
+ */
+public record ConsistencySettings(Map<Setting, String> values, boolean isStrong) {
+
+    /** The settings, by their names on the command line. */
+    public enum Setting {
+        /** Replicas of each key. */
+        n("Coterie-N", true, true),
+        /** Replies that a read waits for. */
+        r("Coterie-R", true, false),
+        /** Acknowledgements that a write waits for. */
+        w("Coterie-W", false, true),
+        /** Strict or sloppy. */
+        quorum("Coterie-Quorum", true, true),
+        /** How long a node may take, in milliseconds. */
+        timeoutMs("Coterie-Timeout-Ms", true, true);
+
+        private final String header;
+        private final boolean appliesToReads;
+        private final boolean appliesToWrites;
+
+        Setting(String header, boolean appliesToReads, boolean appliesToWrites) {
+            this.header = header;
+            this.appliesToReads = appliesToReads;
+            this.appliesToWrites = appliesToWrites;
+        }
+
+        private boolean appliesTo(ClientOperation.Kind kind) {
+            return kind == ClientOperation.Kind.READ ? appliesToReads : appliesToWrites;
+        }
+    }
+
+    /** Whatever the bucket's defaults are. */
+    public static final ConsistencySettings DEFAULTS = new ConsistencySettings(Map.of(), false);
+
+    /** These with one changed; a null leaves it as it is. */
+    public ConsistencySettings with(Setting setting, @Nullable String value) {
+        if (value == null) {
+            return this;
+        }
+        Map<Setting, String> changed = new TreeMap<>(values);
+        changed.put(setting, value);
+        return new ConsistencySettings(changed, isStrong);
+    }
+
+    /** The same for strong keys, or for ordinary ones. */
+    public ConsistencySettings withStrong(boolean strong) {
+        return new ConsistencySettings(values, strong);
+    }
+
+    /** The header lines for a request of the given kind. */
+    String headers(ClientOperation.Kind kind) {
+        StringBuilder lines = new StringBuilder();
+        for (Setting setting : Setting.values()) {
+            String value = values.get(setting);
+            if (value != null
+                    && setting.appliesTo(kind)
+                    && (!isStrong || setting == Setting.timeoutMs)) {
+                lines.append(setting.header).append(": ").append(value).append("\r\n");
+            }
+        }
+        return lines.toString();
+    }
+}

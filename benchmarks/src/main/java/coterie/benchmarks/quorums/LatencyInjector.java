@@ -1,0 +1,136 @@
+package coterie.benchmarks.quorums;
+
+import coterie.replication.shard.Environment;
+import coterie.replication.shard.PeerListener;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.NodeId;
+import coterie.server.TransportInterceptor;
+import coterie.storage.Mailbox;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds latency to the links between nodes. Each message of a read or write gets its own delay, so
+ * messages are reordered as they are over several connections. Gossip, leases and repair are not
+ * delayed, because the aim is to measure requests and not to trigger failure detection.
+ *
+ * <p>Nothing is delayed before {@link #enable}.
+ */
+final class LatencyInjector implements TransportInterceptor {
+
+    private final DelayDistribution writeDelays;
+    private final DelayDistribution otherDelays;
+    private final @Nullable NodeId slowNode;
+    private final DelayScheduler scheduler;
+    private final LinkObserver observer;
+    private volatile boolean isEnabled;
+
+    /**
+     * @param slowNode whatever of a request is sent to it takes {@link NodeCondition#SLOW_NANOS}
+     *     longer, or null
+     * @param observer told of every message when it is sent and when an answer arrives
+     */
+    LatencyInjector(
+            LatencyProfile linkLatency,
+            @Nullable NodeId slowNode,
+            DelayScheduler scheduler,
+            LinkObserver observer) {
+        this.writeDelays = linkLatency.writeDelays();
+        this.otherDelays = linkLatency.otherDelays();
+        this.slowNode = slowNode;
+        this.scheduler = scheduler;
+        this.observer = observer;
+    }
+
+    /** From now on messages are delayed. */
+    void enable() {
+        isEnabled = true;
+    }
+
+    @Override
+    public Environment wrapOutgoing(NodeId self, Environment transport, Mailbox mailbox) {
+        return new DelayingEnvironment(self, transport, mailbox);
+    }
+
+    @Override
+    public PeerListener wrapIncoming(NodeId self, PeerListener listener) {
+        return observer.wrapListener(self, listener);
+    }
+
+    private long delayNanos(NodeId to, Message message, RandomGenerator random) {
+        DelayDistribution delay = distributionFor(message);
+        if (!isEnabled || delay == null) {
+            return 0;
+        }
+        return delay.nextNanos(random) + (to.equals(slowNode) ? NodeCondition.SLOW_NANOS : 0);
+    }
+
+    /** The link's delay for such a message, or null where it is no part of a read or a write. */
+    private @Nullable DelayDistribution distributionFor(Message message) {
+        return switch (message) {
+            case WriteRequest.Replicate _,
+                    WriteRequest.ReplicateDelta _,
+                    WriteRequest.ForwardWrite _ ->
+                    writeDelays;
+            case PeerRequest.Read _,
+                    PeerReply.ReadReply _,
+                    PeerReply.Stored _,
+                    PeerReply.ForwardReply _,
+                    PeerReply.Refused _ ->
+                    otherDelays;
+            default -> null;
+        };
+    }
+
+    private final class DelayingEnvironment implements Environment {
+        private final NodeId self;
+        private final Environment transport;
+        private final Mailbox mailbox;
+        private final SplittableRandom random = new SplittableRandom();
+
+        DelayingEnvironment(NodeId self, Environment transport, Mailbox mailbox) {
+            this.self = self;
+            this.transport = transport;
+            this.mailbox = mailbox;
+        }
+
+        @Override
+        public void send(NodeId to, Message message) {
+            if (to.equals(self)) {
+                transport.send(to, message);
+                return;
+            }
+            observer.onSend(self, to, message);
+            long nanos = delayNanos(to, message, random);
+            if (nanos == 0) {
+                transport.send(to, message);
+            } else {
+                scheduler.schedule(nanos, () -> mailbox.post(() -> transport.send(to, message)));
+            }
+        }
+
+        @Override
+        public long nanos() {
+            return transport.nanos();
+        }
+
+        @Override
+        public long wallMillis() {
+            return transport.wallMillis();
+        }
+
+        @Override
+        public RandomGenerator random() {
+            return transport.random();
+        }
+
+        @Override
+        public Timer schedule(long delayNanos, Runnable task) {
+            return transport.schedule(delayNanos, task);
+        }
+    }
+}

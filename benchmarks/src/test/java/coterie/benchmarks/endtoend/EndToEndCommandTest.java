@@ -1,0 +1,104 @@
+package coterie.benchmarks.endtoend;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.benchmarks.harness.CommandRunner;
+import coterie.benchmarks.load.ClassPathLauncher;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("ci")
+class EndToEndCommandTest {
+    private final CommandRunner command = new CommandRunner(EndToEndCommand::new);
+
+    @Test
+    void rateCurveAndOverloadProduceTablesAndCharts(@TempDir Path directory) throws IOException {
+        int status =
+                command.run(
+                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
+                        "--tiny",
+                        "--only=curve,overload",
+                        "--output=" + directory);
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .contains("peak: ", "| closed loop, 64 clients | ", "| 100 % of the peak | ")
+                .contains("goodput while overloaded", "| second 1 | ");
+        assertThat(directory.resolve("outside-curve.svg")).isNotEmptyFile();
+        assertThat(directory.resolve("outside-overload-uniform.svg")).isNotEmptyFile();
+        assertThat(Files.readString(directory.resolve("outside.md")))
+                .contains("(outside-curve.svg)");
+        List<String> lines = Files.readAllLines(directory.resolve("outside.csv"));
+        int columns = lines.getFirst().split(",", -1).length;
+        assertThat(lines)
+                .anyMatch(line -> line.startsWith("overload-zipfian,\"second 2\","))
+                .allMatch(line -> countFields(line) == columns);
+    }
+
+    @Test
+    void warmUpAndWriteCostsAreMeasured() {
+        int status =
+                command.run(
+                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
+                        "--tiny",
+                        "--only=warmup,writes,maps,batches,dynamodb");
+
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .contains(
+                        "| first period | ",
+                        "| siblings | ",
+                        "| feed | ",
+                        "| batches of reads | ",
+                        "| adds to a set of 10000 | ",
+                        "| Query of 100 | ",
+                        "| ADD to one item | ");
+    }
+
+    @Tag("long")
+    @Tag("processes")
+    @Test
+    void recoveryIsMeasured() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=absence,recovery");
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .containsPattern("[1-9][\\d,]* hints were delivered")
+                .contains("| catching up | ", "refill: ", "file copy: ", "after compaction");
+    }
+
+    @Tag("long")
+    @Tag("processes")
+    @Test
+    void baselineOptionComparesTwoBuilds() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+        int status = command.run("--launcher=" + launcher, "--baseline=" + launcher, "--tiny");
+
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .contains("| uncached strong writes | ", "| 10 % of the peak, baseline | ");
+    }
+
+    @Test
+    void invalidOptionsAreUsageErrors() {
+        assertThat(command.run("--keys=1,2,3")).isEqualTo(2);
+        assertThat(command.run("--only=mood")).isEqualTo(2);
+        assertThat(command.run("--only=dynamodb", "--items=150")).isEqualTo(2);
+        assertThat(command.err()).contains("--keys takes two numbers, not 3", "mood");
+    }
+
+    @Test
+    void aClusterThatDoesNotStartIsReported() {
+        assertThat(command.run("--launcher=false", "--tiny", "--only=sizes")).isEqualTo(1);
+        assertThat(command.err()).contains("node n1 has ended with status 1");
+    }
+
+    /** Commas within quotes are none. */
+    private static int countFields(String line) {
+        return line.replaceAll("\"[^\"]*\"", "").split(",", -1).length;
+    }
+}

@@ -1,0 +1,181 @@
+package coterie.cli.admin;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.output.PlanText;
+import coterie.cli.output.ProgressText;
+import coterie.cli.output.StandardOutput;
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.PlanDocument;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows the progress of a ring change on standard error until the change ends. It draws a progress
+ * bar on a terminal, and otherwise prints a line for each update.
+ */
+public final class RingChangeWatcher {
+
+    private static final String STATUS_ADVICE =
+            "\nThe change continues or has ended; run 'status' with the URL of a remaining member.";
+
+    private static final long PAUSE_MILLIS = 500;
+
+    /** How often in a row nobody may answer before the watch is given up. */
+    private static final int MAX_FAILED_POLLS = 60;
+
+    /** Between two lines, where there is no terminal. */
+    private static final int PERCENT_STEP = 10;
+
+    private final ChangeDocument change;
+    private final boolean isCancelling;
+    private final ApiClient initialNode;
+    private final long epoch;
+    private final List<ApiClient> nodes = new ArrayList<>();
+    private final PrintStream out = System.err;
+    private final boolean isTerminal;
+    private String lastShown = "";
+    private boolean wasCancelled;
+    private String clusterId = "";
+
+    /**
+     * @param plan as it was answered
+     */
+    public RingChangeWatcher(ApiClient api, PlanDocument plan) {
+        this.change = plan.changeOrEmpty();
+        this.isCancelling = plan.cancelled();
+        this.initialNode = api;
+        this.epoch = plan.epoch();
+        this.nodes.add(api);
+        this.isTerminal = StandardOutput.isTerminal();
+    }
+
+    /** The exit status: 0 where it has come to what was wished, 1 where it was undone. */
+    public int awaitEnd() {
+        ClusterDocument cluster = pollStatus();
+        for (var progress = watchedChangeProgress(cluster);
+                progress != null;
+                progress = watchedChangeProgress(cluster)) {
+            wasCancelled |= progress.cancelled();
+            show(progress);
+            pause();
+            cluster = pollStatus();
+        }
+        if (isTerminal && !lastShown.isEmpty()) {
+            out.println();
+        }
+        ClusterDocument finalStatus = cluster;
+        boolean undone =
+                !isCancelling
+                        && (wasCancelled
+                                || !change.byMember().stream()
+                                        .allMatch(part -> isApplied(part, finalStatus)));
+        out.println(
+                PlanText.describeChange(change)
+                        + (isCancelling || undone ? ": undone" : ": done")
+                        + ", epoch "
+                        + cluster.epoch());
+        return undone ? 1 : 0;
+    }
+
+    /** The watched change, or null once it has ended. */
+    private ChangeDocument.@Nullable InProgress watchedChangeProgress(ClusterDocument cluster) {
+        ChangeDocument.InProgress progress = cluster.change();
+        boolean isSame =
+                progress != null
+                        && progress.change().kind().equals(change.kind())
+                        && progress.change().member().equals(change.member());
+        return isSame ? progress : null;
+    }
+
+    /** Whether the members are as they were to be. */
+    private static boolean isApplied(ChangeDocument change, ClusterDocument cluster) {
+        ClusterDocument.Member member = cluster.member(change.member());
+        return switch (change.kind()) {
+            case "leave", "remove", "replace" -> member == null;
+            case "set" ->
+                    member != null
+                            && Objects.equals(member.weight(), change.weight())
+                            && Objects.equals(member.zone(), change.zone());
+            default -> member != null;
+        };
+    }
+
+    /**
+     * Asks the node that was asked before, and where that is silent, which may be since it has
+     * left, any other.
+     */
+    private ClusterDocument pollStatus() {
+        String lastError = "no member that responds knows of the change";
+        for (int round = 0; round <= MAX_FAILED_POLLS; round++) {
+            for (ApiClient node : List.copyOf(nodes)) {
+                try {
+                    ClusterDocument cluster = node.status();
+                    // To another cluster or a lagging member, the change would appear to have
+                    // ended.
+                    if ((node.equals(initialNode) || cluster.cluster().equals(clusterId))
+                            && cluster.epoch() >= epoch) {
+                        updateNodes(node, cluster);
+                        return cluster;
+                    }
+                } catch (UnreachableException | ProblemException e) {
+                    if (e instanceof ProblemException problem
+                            && problem.isAccessDenied()
+                            && node.equals(initialNode)) {
+                        throw problem.withSuffix(STATUS_ADVICE);
+                    }
+                    lastError = String.valueOf(e.getMessage());
+                }
+            }
+            pause();
+        }
+        throw new ProblemException("unreachable: " + lastError + STATUS_ADVICE);
+    }
+
+    private void updateNodes(ApiClient responder, ClusterDocument cluster) {
+        clusterId = cluster.cluster();
+        nodes.clear();
+        nodes.add(responder);
+        if (!responder.equals(initialNode)) {
+            nodes.add(initialNode);
+        }
+        for (ClusterDocument.Member member : cluster.members()) {
+            if (member.http() != null) {
+                nodes.add(responder.forAddress(member.http()));
+            }
+        }
+    }
+
+    private void show(ChangeDocument.InProgress progress) {
+        if (isTerminal) {
+            lastShown = ProgressText.of(progress);
+            out.print("\r\u001b[K" + lastShown);
+            out.flush();
+            return;
+        }
+        int percent = ProgressText.percent(progress);
+        String progressKey =
+                progress.step()
+                        + progress.cancelled()
+                        + percent / PERCENT_STEP
+                        + progress.waitsFor().stream().map(ChangeDocument.Blocker::member).toList();
+        if (!progressKey.equals(lastShown)) {
+            lastShown = progressKey;
+            out.println(ProgressText.of(progress));
+        }
+    }
+
+    private static void pause() {
+        try {
+            Thread.sleep(PAUSE_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted; the ring change continues", e);
+        }
+    }
+}

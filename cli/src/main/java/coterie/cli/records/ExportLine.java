@@ -1,0 +1,314 @@
+package coterie.cli.records;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import coterie.cli.api.ProblemException;
+import coterie.http.keys.EmbeddedValue;
+import coterie.http.keys.ObjectDocument;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts object documents to single lines, and parses their values back byte for byte.
+ *
+ * <p>The API embeds a JSON value verbatim, including the whitespace and line breaks in and around
+ * it. A line cannot contain line breaks, and a JSON parser may drop whitespace. Such a value is
+ * therefore written as {@code base64}, so that an import restores the exported bytes.
+ */
+public final class ExportLine {
+
+    /** Its bounds are those of values, not those of the library. */
+    public static final JsonFactory FACTORY =
+            JsonFactory.builder()
+                    .streamReadConstraints(
+                            StreamReadConstraints.builder()
+                                    .maxStringLength(Integer.MAX_VALUE)
+                                    .maxNumberLength(Integer.MAX_VALUE)
+                                    .maxNameLength(Integer.MAX_VALUE)
+                                    .maxNestingDepth(Integer.MAX_VALUE)
+                                    .build())
+                    .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+                    .build();
+
+    private static final byte[] JSON_FIELD_PREFIX = "\"json\":".getBytes(StandardCharsets.US_ASCII);
+
+    /** Bounds the recursion that follows the path of a field. */
+    private static final int MAX_PATH_DEPTH = 100;
+
+    private ExportLine() {}
+
+    /**
+     * A sibling to restore. Its bytes are null for a tombstone.
+     *
+     * @param writtenAt the write time as documents format it, which sorts chronologically; empty if
+     *     unknown
+     * @param expiry a time as documents format it, {@link #NEVER}, or empty for the bucket's
+     *     default
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    public // compared by sameAs
+    record ImportValue(
+            String contentType, byte @Nullable [] bytes, String writtenAt, String expiry) {
+        /** The time to live of a value that does not expire. */
+        static final String NEVER = "none";
+
+        public boolean expires() {
+            return !expiry.isEmpty() && !expiry.equals(NEVER);
+        }
+
+        public boolean hasExpired() {
+            try {
+                return expires()
+                        && OffsetDateTime.parse(expiry).toInstant().isBefore(Instant.now());
+            } catch (DateTimeParseException _) {
+                return false; // The node validates it.
+            }
+        }
+
+        /**
+         * Whether writing the other value would leave this stored one as it is.
+         *
+         * @param bucketHasTtl whether the bucket has a default time to live, which each write
+         *     renews
+         */
+        public boolean isUnchangedByWriting(ImportValue other, BooleanSupplier bucketHasTtl) {
+            return Arrays.equals(bytes, other.bytes)
+                    && (bytes == null
+                            || (contentType.equals(other.contentType)
+                                    && (other.expiry.isEmpty()
+                                            ? !expires() && !bucketHasTtl.getAsBoolean()
+                                            : expiry.equals(other.expiry))));
+        }
+    }
+
+    /**
+     * A parsed object document.
+     *
+     * @param key the key as documents encode it, or null if absent
+     * @param context the opaque context, or null if absent
+     */
+    public record Document(
+            @Nullable String key, @Nullable String context, List<ImportValue> siblings) {}
+
+    /** The key that a node's object document is about, in the form for documents. */
+    public static String keyOf(byte[] document) {
+        try (JsonParser parser = FACTORY.createParser(document)) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                parser.nextToken();
+                if (parser.currentName().equals("key")) {
+                    return parser.getText();
+                }
+                parser.skipChildren();
+            }
+            throw ProblemException.badResponse("the response is not an object document", null);
+        } catch (IOException e) {
+            throw ProblemException.badResponse("the response is not an object document", e);
+        }
+    }
+
+    /** The API's document on one line. */
+    public static byte[] fromDocument(byte[] document) {
+        ByteArrayOutputStream line = new ByteArrayOutputStream(document.length);
+        int copied = 0;
+        try (JsonParser parser = FACTORY.createParser(document)) {
+            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+                if (token == JsonToken.FIELD_NAME
+                        && depth(parser) == 3
+                        && parser.currentName().equals("json")) {
+                    int from = (int) parser.currentTokenLocation().getByteOffset();
+                    parser.nextToken();
+                    parser.skipChildren();
+                    parser.nextToken();
+                    int to = (int) parser.currentTokenLocation().getByteOffset();
+                    byte[] value =
+                            Arrays.copyOfRange(document, from + JSON_FIELD_PREFIX.length, to);
+                    if (!ObjectDocument.canEmbedInOneLine(value)) {
+                        line.write(document, copied, from - copied);
+                        line.writeBytes("\"base64\":\"".getBytes(StandardCharsets.US_ASCII));
+                        line.writeBytes(Base64.getEncoder().encode(value));
+                        line.write('"');
+                        copied = to;
+                    }
+                }
+            }
+        } catch (IOException e) {
+            throw ProblemException.badResponse("the response is not an object document", e);
+        }
+        if (copied == 0) {
+            return document;
+        }
+        line.write(document, copied, document.length - copied);
+        return line.toByteArray();
+    }
+
+    private static int depth(JsonParser parser) {
+        return parser.getParsingContext().getNestingDepth();
+    }
+
+    private static boolean isOneLine(byte[] value) {
+        for (byte b : value) {
+            if (b == '\n' || b == '\r') {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Reads a document.
+     *
+     * @param keepsWhitespace whether blanks around a JSON value are the value's, as in the API's
+     *     answers, and not layout
+     * @return null where the bytes are a JSON object without siblings
+     * @throws IOException where they are no JSON object
+     */
+    public static @Nullable Document read(byte[] document, boolean keepsWhitespace)
+            throws IOException {
+        String key = null;
+        String context = null;
+        List<ImportValue> siblings = null;
+        try (JsonParser parser = FACTORY.createParser(document)) {
+            if (parser.nextToken() != JsonToken.START_OBJECT) {
+                throw new IOException("this is not a JSON object");
+            }
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                String name = parser.currentName();
+                JsonToken value = parser.nextToken();
+                if (name.equals("key") && value == JsonToken.VALUE_STRING) {
+                    key = parser.getText();
+                } else if (name.equals("context") && value == JsonToken.VALUE_STRING) {
+                    context = parser.getText();
+                } else if (name.equals("siblings") && value == JsonToken.START_ARRAY) {
+                    siblings = siblings(parser, document, keepsWhitespace);
+                } else {
+                    parser.skipChildren();
+                }
+            }
+            if (parser.nextToken() != null) {
+                throw new IOException("unexpected text follows the JSON object");
+            }
+        }
+        return siblings == null ? null : new Document(key, context, siblings);
+    }
+
+    private static List<ImportValue> siblings(
+            JsonParser parser, byte[] document, boolean keepsWhitespace) throws IOException {
+        List<ImportValue> siblings = new ArrayList<>();
+        while (parser.nextToken() == JsonToken.START_OBJECT) {
+            siblings.add(sibling(parser, document, keepsWhitespace));
+        }
+        if (parser.currentToken() != JsonToken.END_ARRAY) {
+            throw new IOException("has a sibling that is not a JSON object");
+        }
+        return siblings;
+    }
+
+    private static ImportValue sibling(JsonParser parser, byte[] document, boolean keepsWhitespace)
+            throws IOException {
+        String contentType = "application/octet-stream";
+        String writtenAt = "";
+        String expiry = ImportValue.NEVER;
+        byte[] bytes = null;
+        String text = null;
+        boolean deleted = false;
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
+            JsonToken value = parser.nextToken();
+            switch (name) {
+                case "contentType" -> contentType = parser.getText();
+                case "writtenAt" -> writtenAt = parser.getText();
+                case "expiresAt" -> expiry = parser.getText();
+                case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
+                case "text" -> text = parser.getText();
+                case "base64" -> bytes = base64(parser);
+                case "json" -> bytes = EmbeddedValue.readJson(parser, document, keepsWhitespace);
+                default -> parser.skipChildren();
+            }
+        }
+        if (text != null) {
+            bytes = EmbeddedValue.encodeText(text, contentType);
+        }
+        if (bytes == null && !deleted) {
+            throw new IOException("a sibling has none of json, text, base64 and deleted");
+        }
+        return new ImportValue(contentType, deleted ? null : bytes, writtenAt, expiry);
+    }
+
+    private static byte[] base64(JsonParser parser) throws IOException {
+        try {
+            return parser.getBinaryValue();
+        } catch (JsonProcessingException e) {
+            throw new IOException("has a field base64 that is not valid Base64", e);
+        }
+    }
+
+    /**
+     * The characters of an object's field, or null where it has none with a text, a number or a
+     * truth value.
+     *
+     * @param path its name, or the names of the fields that lead to it, with dots between them
+     */
+    public static @Nullable String field(byte[] object, String path) throws IOException {
+        try (JsonParser parser = FACTORY.createParser(object)) {
+            parser.nextToken();
+            return field(parser, path);
+        }
+    }
+
+    private static @Nullable String field(JsonParser parser, String path) throws IOException {
+        String directMatch = null;
+        String nestedMatch = null;
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
+            JsonToken value = parser.nextToken();
+            if (name.equals(path)) {
+                directMatch =
+                        value.isScalarValue() && value != JsonToken.VALUE_NULL
+                                ? parser.getText()
+                                : null;
+            } else if (value == JsonToken.START_OBJECT && path.startsWith(name + ".")) {
+                if (depth(parser) > MAX_PATH_DEPTH) {
+                    throw new ProblemException(
+                            "bad-line: --key-field has more than " + MAX_PATH_DEPTH + " levels");
+                }
+                nestedMatch = field(parser, path.substring(name.length() + 1));
+            }
+            parser.skipChildren();
+        }
+        return directMatch == null ? nestedMatch : directMatch;
+    }
+
+    /** An object that stands on several lines, without the blanks that lay it out. */
+    public static byte[] minify(byte[] json) {
+        if (isOneLine(json)) {
+            return json;
+        }
+        byte[] compact = new byte[json.length];
+        int length = 0;
+        boolean isInString = false;
+        boolean isEscaped = false;
+        for (byte next : json) {
+            isInString ^= next == '"' && !isEscaped;
+            isEscaped = next == '\\' && !isEscaped;
+            if (isInString || next > ' ' || next < 0) {
+                compact[length++] = next;
+            }
+        }
+        return Arrays.copyOf(compact, length);
+    }
+}

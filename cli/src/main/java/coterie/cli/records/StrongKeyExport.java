@@ -1,0 +1,48 @@
+package coterie.cli.records;
+
+import coterie.cli.api.ApiClient;
+import coterie.http.keys.ObjectDocument;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import coterie.storage.version.Value;
+import java.time.Instant;
+import java.util.Objects;
+
+/**
+ * Converts strong keys to lines in the format of {@code ExportLine}, so that they can be imported
+ * into either key space.
+ */
+public final class StrongKeyExport {
+
+    private StrongKeyExport() {}
+
+    /**
+     * A key's line.
+     *
+     * @param response to its read, with its value
+     */
+    public static byte[] toExportLine(String bucket, byte[] key, ApiClient.ApiResponse response) {
+        String version = String.valueOf(response.etag()).replaceAll("^W/|\"", "");
+        String expires = response.expires();
+        Content content =
+                new Content(
+                        contentType(response),
+                        response.body(),
+                        expires == null ? Value.NEVER : Instant.parse(expires).toEpochMilli());
+        return ExportLine.fromDocument(
+                ObjectDocument.toJson(Key.of(bucket, key), version, content));
+    }
+
+    /** What a read has found, without bytes where that is nothing. */
+    public static ExportLine.ImportValue toImportValue(ApiClient.ApiResponse response) {
+        return new ExportLine.ImportValue(
+                contentType(response),
+                response.status() == 404 ? null : response.body(),
+                "",
+                Objects.requireNonNullElse(response.expires(), ExportLine.ImportValue.NEVER));
+    }
+
+    private static String contentType(ApiClient.ApiResponse response) {
+        return String.valueOf(response.contentType());
+    }
+}

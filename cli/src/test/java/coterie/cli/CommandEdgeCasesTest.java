@@ -1,0 +1,329 @@
+package coterie.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import coterie.cli.admin.RingChangeWatcher;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.DynamoClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.transfer.ExportIndex;
+import coterie.cli.transfer.ImportCommand;
+import coterie.cli.transfer.ImportedLine;
+import coterie.config.SettingSources;
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.PlanDocument;
+import coterie.ring.NodeId;
+import coterie.ring.RingChange;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A command does all of its work, or names the obstacle. */
+@Tag("ci")
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class CommandEdgeCasesTest {
+
+    private final List<HttpServer> proxies = new ArrayList<>();
+    private Path directory;
+    private EmbeddedCluster cluster;
+    private List<ApiClient> nodes;
+
+    @BeforeAll
+    void start(@TempDir Path temporary) throws Exception {
+        directory = temporary;
+        cluster =
+                new EmbeddedCluster(directory.resolve("nodes"), 3, new SettingSources())
+                        .awaitClusterId();
+        nodes = List.of(cluster.api(0), cluster.api(1), cluster.api(2));
+    }
+
+    @AfterAll
+    void stop() {
+        proxies.forEach(proxy -> proxy.stop(0));
+        cluster.close();
+    }
+
+    private CliResult run(Object... arguments) {
+        return cluster.run(0, arguments);
+    }
+
+    private static String assertFailure(CliResult result) {
+        assertThat(result.status()).as(result.err()).isEqualTo(1);
+        return result.err();
+    }
+
+    private void setProperties(String bucket, String json) {
+        nodes.getFirst()
+                .request("PUT", "/v1/buckets/" + bucket, Map.of(), json.getBytes(UTF_8))
+                .requireSuccess();
+    }
+
+    private Path file(String text) throws IOException {
+        return Files.writeString(Files.createTempFile(directory, "input", ""), text);
+    }
+
+    private String proxy(IntSupplier node, UnaryOperator<String> rewriteBody) throws IOException {
+        HttpServer proxy =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        proxy.createContext(
+                "/",
+                exchange -> {
+                    ApiClient.ApiResponse response =
+                            nodes.get(node.getAsInt())
+                                    .request(
+                                            exchange.getRequestMethod(),
+                                            exchange.getRequestURI().toString(),
+                                            Map.of(),
+                                            null);
+                    exchange.getResponseHeaders().set("Connection", "close");
+                    exchange.sendResponseHeaders(response.status(), 0);
+                    exchange.getResponseBody()
+                            .write(
+                                    rewriteBody
+                                            .apply(new String(response.body(), UTF_8))
+                                            .getBytes(UTF_8));
+                    exchange.close();
+                });
+        proxy.start();
+        proxies.add(proxy);
+        return "http://127.0.0.1:" + proxy.getAddress().getPort();
+    }
+
+    @Test
+    void keysStoredOnSingleReplicaAreListedExportedAndDeleted() {
+        setProperties("single", "{\"r\":1,\"w\":1}");
+        for (int i = 0; i < 12; i++) {
+            nodes.getFirst()
+                    .request("PUT", "/v1/kv/single/" + i, Map.of("Coterie-N", "1"), new byte[1])
+                    .requireSuccess();
+            nodes.getFirst()
+                    .request("PUT", "/v1/kv/usual/" + i, Map.of("Coterie-N", "1"), new byte[1])
+                    .requireSuccess();
+        }
+
+        assertThat(run("keys", "single").assertSuccess()).hasLineCount(12);
+        assertThat(run("export", "single").assertSuccess()).hasLineCount(12);
+        assertThat(run("drop", "usual", "--yes").assertSuccess()).contains("12 ordinary");
+        for (int i = 0; i < 6; i++) {
+            nodes.getFirst()
+                    .request("PUT", "/v1/kv/single/late" + i, Map.of("Coterie-N", "1"), new byte[1])
+                    .requireSuccess();
+            run("delete", "single", "late" + i).assertSuccess();
+            assertThat(assertFailure(run("get", "single", "late" + i, "--r=all")))
+                    .contains("not-found");
+        }
+    }
+
+    @Test
+    void compactionReclaimsSpaceOfRecentlyDeletedKeys() {
+        for (int i = 0; i < 8; i++) {
+            nodes.getFirst()
+                    .request(
+                            "PUT",
+                            "/v1/kv/large/" + i,
+                            Map.of("Coterie-W", "all"),
+                            new byte[500_000])
+                    .requireSuccess();
+        }
+        // A backup moves the values from the commit log into the data files.
+        run("backup", directory.resolve("n1.zip")).assertSuccess();
+        run("drop", "large", "--yes", "--w=all").assertSuccess();
+
+        assertThat(run("compact", "n1").assertSuccess()).contains("MiB");
+    }
+
+    @Test
+    void importAppliesBucketTtlLikeNormalWrite() throws IOException {
+        Path rows = file("id,price\ntea,4\nmilk,2\n");
+        for (String option : List.of("--w=all", "--strong")) {
+            setProperties("prices", "{\"ttl\":\"25h\"}");
+            Object[] command = {"import", "prices", rows, "--key-field=id", option};
+            run(command).assertSuccess();
+            assertThat(run(command).err()).contains("2 stored");
+            setProperties("prices", "{}");
+            assertThat(run(command).err()).contains("2 stored");
+            assertThat(run(command).err()).contains("2 unchanged");
+        }
+    }
+
+    @Test
+    void overlappingImportsLeaveOneValue() throws Exception {
+        byte[] lines =
+                IntStream.range(0, 50)
+                        .mapToObj(i -> "{\"key\":\"" + i + "\",\"siblings\":[{\"json\":1}]}\n")
+                        .collect(Collectors.joining())
+                        .getBytes(UTF_8);
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<Integer>> runs = new ArrayList<>();
+            for (ApiClient node : nodes.subList(0, 2)) {
+                ImportedLine.Target target =
+                        new ImportedLine.Target(
+                                node, KeySpacePath.ORDINARY, "twice", Map.of(), Map.of());
+                runs.add(
+                        threads.submit(() ->
+                                new ImportCommand()
+                                        .importFrom(new ByteArrayInputStream(lines), target)));
+            }
+            for (Future<Integer> run : runs) {
+                assertThat(run.get()).isZero();
+            }
+        }
+
+        assertThat(run("export", "twice").assertSuccess().lines())
+                .hasSize(50)
+                .allSatisfy(line -> assertThat(line).containsOnlyOnce("\"dot\":"));
+    }
+
+    @Test
+    void expiredAndInvalidLinesAreNotCountedAsStored() throws IOException {
+        Path lines =
+                file(
+"""
+{"key":"a","siblings":[{"json":1,"expiresAt":"2001-01-01T00:00:00.000Z"}]}
+{"key":"b","siblings":[]}
+{"key":"c","siblings":[{"json":1},2]}
+""");
+
+        assertThat(assertFailure(run("import", "none", lines, "--continue")))
+                .contains("imported 0: 0 stored, 0 unchanged, 1 expired, 2 refused");
+    }
+
+    @Test
+    void importAllSupportsContinueAndReportsMissingIndex() throws IOException {
+        Path dump = Files.createDirectory(directory.resolve("dump"));
+        Files.writeString(dump.resolve("1-bad.jsonl"), "{}\n");
+        Files.writeString(
+                dump.resolve("2-good.jsonl"), "{\"key\":\"k\",\"siblings\":[{\"json\":1}]}\n");
+        assertThat(assertFailure(run("import-all", dump))).contains("export.json is missing");
+        assertThat(assertFailure(run("export-all", dump))).contains("without their export.json");
+        ExportIndex.begin(
+                        "other",
+                        Map.of(),
+                        List.of(
+                                new ExportIndex.BucketPart("bad", false),
+                                new ExportIndex.BucketPart("good", false)))
+                .save(dump, 2, null, 0);
+
+        for (int run = 0; run < 2; run++) {
+            assertThat(assertFailure(run("import-all", dump, "--continue")))
+                    .contains("1 refused", "incomplete");
+        }
+        assertThat(run("get", "good", "k").assertSuccess()).isEqualTo("1");
+    }
+
+    @Test
+    void tableOrStrongKeysAreNotMistakenForEmptyBucket() {
+        run("put", "accounts", "k", "v", "--strong").assertSuccess();
+        new DynamoClient(nodes.getFirst())
+                .call(
+                        "CreateTable",
+"""
+{"TableName":"orders","BillingMode":"PAY_PER_REQUEST",
+ "KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
+ "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}
+""");
+
+        assertThat(assertFailure(run("drop", "orders", "--yes"))).contains("DynamoDB table");
+        assertThat(assertFailure(run("export", "orders"))).contains("DynamoDB table");
+        assertThat(run("keys", "orders").err()).contains("DynamoDB table");
+        assertThat(run("keys", "accounts").err()).contains("add --strong");
+    }
+
+    @Test
+    void commandsVerifyMemberIdentityBehindTunnelOrLoadBalancer() throws IOException {
+        UnaryOperator<String> replaceAddressesWithN3 =
+                body -> body.replaceAll("127.0.0.1:\\d+", cluster.url(2).replace("http://", ""));
+        String tunnel = "--url=" + proxy(() -> 0, replaceAddressesWithN3);
+        AtomicInteger requestCount = new AtomicInteger();
+        String balancer =
+                "--url=" + proxy(() -> requestCount.incrementAndGet() % 2, replaceAddressesWithN3);
+
+        CliResult compactAll = CliResult.run("compact", tunnel);
+        assertThat(assertFailure(compactAll))
+                .contains("leads to another node", "not compacted: n2\n");
+        assertThat(compactAll.out()).contains("n1 has reclaimed", "n3 has reclaimed");
+        CliResult.run("compact", "n2", tunnel + "," + cluster.url(1)).assertSuccess();
+        assertThat(assertFailure(CliResult.run("compact", balancer)))
+                .contains("not compacted: n1, n2");
+        CliResult status = CliResult.run("status", tunnel);
+        assertThat(status.assertSuccess()).containsPattern("RECLAIMABLE\nn1 .*\nn3 ");
+        assertThat(status.err()).contains("only to n2");
+        assertThat(CliResult.run("top", "--count=1", "--interval=100ms", tunnel).err())
+                .contains("only to n2");
+    }
+
+    @Test
+    void changeWatchToleratesProxyErrorAndLaggingMember() throws IOException {
+        AtomicInteger requestCount = new AtomicInteger();
+        String url =
+                proxy(
+                        () -> 0,
+                        body ->
+                                switch (requestCount.incrementAndGet()) {
+                                    case 1 -> "<html>";
+                                    case 2 -> body;
+                                    default ->
+                                            body.replaceFirst("\"epoch\":\\d+", "\"epoch\":99")
+                                                    .replace("n3", "n4");
+                                });
+        PlanDocument plan =
+                new PlanDocument(
+                        99,
+                        ChangeDocument.of(new RingChange.Leave(new NodeId("n3"), false)),
+                        "",
+                        false,
+                        null,
+                        List.of());
+
+        assertThat(new RingChangeWatcher(new ApiClient(url), plan).awaitEnd()).isZero();
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void commandsCompletePartiallyAndReportOmissionsWhenMemberIsDown() {
+        setProperties("weak", "{\"w\":1}");
+        run("put", "weak", "k", "v", "--w=all").assertSuccess();
+        run("put", "majority", "k", "v", "--w=all").assertSuccess();
+        cluster.kill(1);
+
+        CliResult compact = run("compact");
+        assertThat(assertFailure(compact)).contains("not compacted: n2");
+        assertThat(compact.out()).contains("n3 has reclaimed");
+        assertThat(run("drop", "majority", "--prefix=k", "--yes").assertSuccess())
+                .contains("1 ordinary");
+        assertThat(assertFailure(run("export", "weak"))).contains("--r");
+        CliResult keys = run("keys", "weak");
+        assertThat(keys.assertSuccess()).isEqualTo("k\n");
+        assertThat(keys.err()).contains("may be missing");
+    }
+}

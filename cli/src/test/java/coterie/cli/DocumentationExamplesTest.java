@@ -1,0 +1,290 @@
+package coterie.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.ArchivedClasses;
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.PartitionableCluster;
+import coterie.config.SettingSources;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Types what the pages tell their readers to type, and sees what they show.
+ *
+ * <p>A block fenced as {@code sh} has commands for the shell, and one fenced as {@code dev} has
+ * input for {@code ./coterie dev}. A {@code text} block directly below has the output, in which
+ * {@code …} stands for anything. Only the last shell command of a block may print something.
+ */
+@Timeout(300)
+@Tag("ci")
+class DocumentationExamplesTest {
+
+    private static final Path ROOT =
+            Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
+
+    private static final String CITIES = "samples/cities.ndjson";
+
+    private static final Pattern EXAMPLE =
+            Pattern.compile("(?s)```(sh|dev)\n(.*?)\n```(?:\n\n```text\n(.*?)```)?");
+
+    @TempDir private Path dir;
+
+    private final List<Process> started = new ArrayList<>();
+    private final Map<String, String> substitutions = new LinkedHashMap<>();
+
+    /** A command, and what the page shows of its output. */
+    private record Step(boolean isDevInput, String command, String expectedOutput) {
+
+        static List<Step> of(String page) throws IOException {
+            List<Step> steps = new ArrayList<>();
+            Matcher example = EXAMPLE.matcher(Files.readString(ROOT.resolve(page)));
+            while (example.find()) {
+                boolean isDevInput = example.group(1).equals("dev");
+                String input = example.group(2);
+                List<String> commands =
+                        isDevInput ? List.of(input) : List.of(input.split("(?<!\\\\)\n", -1));
+                for (String commandWithoutOutput : commands.subList(0, commands.size() - 1)) {
+                    steps.add(new Step(isDevInput, commandWithoutOutput, ""));
+                }
+                steps.add(
+                        new Step(
+                                isDevInput,
+                                commands.getLast(),
+                                Objects.requireNonNullElse(example.group(3), "")));
+            }
+            // Maven would run this test again, and the AWS CLI has its own tests.
+            steps.removeIf(step -> step.command().matches("(?s)(mvn|aws) .*"));
+            return steps;
+        }
+
+        /** Whether the output begins and ends as shown, and has all that is shown between. */
+        boolean matchesOutput(String output) {
+            String printed = output.replace("\r", "").strip();
+            String[] parts = expectedOutput.strip().split("…", -1);
+            return parts.length == 1
+                    ? printed.equals(parts[0])
+                    : printed.startsWith(parts[0])
+                            && printed.endsWith(parts[parts.length - 1])
+                            && Stream.of(parts).allMatch(printed::contains);
+        }
+    }
+
+    @Test
+    void readmeExamplesRunAsDocumented() throws Exception {
+        runExamples("README.md");
+    }
+
+    @Test
+    void tutorialExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/tutorial.md");
+    }
+
+    @Test
+    void batchExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/batches.md");
+    }
+
+    @Test
+    void networkPartitionExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/consistency.md");
+    }
+
+    @Test
+    void strongKeyAndLockExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/strong-keys.md");
+    }
+
+    @Test
+    void transactionExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/transactions.md");
+    }
+
+    @Test
+    void dataModellingExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/data-modelling.md");
+    }
+
+    @Test
+    void collectionExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/collections.md");
+    }
+
+    @Test
+    void mapExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/maps.md");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"python, python3, example.py", "js, node, example.mjs"})
+    void theExamplesInOtherLanguagesRun(String language, String program, String file)
+            throws Exception {
+        assumeTrue(
+                outputOf("command -v " + program).contains(program), program + " is not installed");
+        String page = Files.readString(ROOT.resolve("docs/other-languages.md"));
+        String example = page.replaceFirst("(?s).*?```" + language + "\n(.*?)```.*", "$1");
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(dir.resolve("data"), 3, new SettingSources())
+                        .awaitClusterId()) {
+            cluster.run(0, "put", "lists", "ann", "[\"milk\"]", "--json").assertSuccess();
+            cluster.run(0, "put", "lists", "ann", "[\"rice\"]", "--json").assertSuccess();
+            Files.writeString(
+                    dir.resolve(file), example.replace("http://127.0.0.1:8101", cluster.url(0)));
+
+            assertThat(outputOf(program + " " + file)).isEqualTo("milk, rice, tea\n");
+            assertThat(cluster.run(0, "get", "lists", "ann").assertSuccess().replace(" ", ""))
+                    .isEqualTo("[\"milk\",\"rice\",\"tea\"]");
+        }
+    }
+
+    private void runExamples(String page) throws Exception {
+        Files.writeString(dir.resolve(".curlrc"), "silent\n");
+        Files.writeString(
+                dir.resolve("coterie"),
+                "#!/bin/sh\nexec '" + ROOT.resolve("coterie") + "' \"$@\"\n");
+        Files.setPosixFilePermissions(
+                dir.resolve("coterie"), PosixFilePermissions.fromString("rwx------"));
+        // The launcher splits its options at blanks, which the archive's own path may have.
+        Files.copy(ArchivedClasses.ARCHIVE, dir.resolve("node.jsa"));
+        Files.createDirectory(dir.resolve("samples"));
+        Files.copy(ROOT.resolve(CITIES), dir.resolve(CITIES));
+        List<Integer> ports = NodeUnderTest.freePorts(6);
+        substitutions.put("/tmp/", dir + "/");
+        for (int node = 1; node <= 5; node++) {
+            substitutions.put("127.0.0.1:810" + node, "127.0.0.1:" + ports.get(node - 1));
+        }
+        substitutions.put("127.0.0.1:9104", "127.0.0.1:" + ports.getLast());
+        Path devOutput = dir.resolve("dev.txt");
+        List<Step> steps = Step.of(page);
+        assertThat(steps).hasSizeGreaterThan(1);
+        Process dev = start(devCommand(steps.removeFirst().command(), ports.getFirst()), devOutput);
+        PartitionableCluster.await("dev is ready", () -> read(devOutput).contains("ready http://"));
+        peers().forEach(substitutions::putIfAbsent);
+        try (BufferedWriter devInput = dev.outputWriter(StandardCharsets.UTF_8)) {
+            for (Step step : steps) {
+                runStep(applySubstitutions(step), devInput, devOutput);
+            }
+            devInput.write("quit\n");
+        }
+        assertThat(dev.waitFor()).isZero();
+    }
+
+    /** How the page starts its cluster, but for the port, and with the log elsewhere. */
+    private static String devCommand(String line, int port) {
+        assertThat(line).startsWith("./coterie dev");
+        return line.replace("./coterie dev", "2>log.txt ./coterie dev --http-port " + port);
+    }
+
+    /** Where the nodes of dev hear each other, by what the pages say. */
+    private Map<String, String> peers() {
+        String url = "http://" + substitutions.get("127.0.0.1:8101");
+        JsonNode cluster = ResponseJson.parse(new ApiClient(url).get("/v1/cluster").body());
+        Map<String, String> peers = new LinkedHashMap<>();
+        for (JsonNode member : cluster.path("members")) {
+            String number = member.path("id").asText().substring(1);
+            peers.put("127.0.0.1:910" + number, member.path("peer").asText());
+        }
+        return peers;
+    }
+
+    /** The step with the addresses and directories of this test. */
+    private Step applySubstitutions(Step step) {
+        String command = step.command();
+        String expectedOutput = step.expectedOutput();
+        for (Map.Entry<String, String> substitution : substitutions.entrySet()) {
+            command = command.replace(substitution.getKey(), substitution.getValue());
+            expectedOutput = expectedOutput.replace(substitution.getKey(), substitution.getValue());
+        }
+        return new Step(step.isDevInput(), command, expectedOutput);
+    }
+
+    private void runStep(Step step, BufferedWriter devInput, Path devOutput) throws Exception {
+        if (step.isDevInput()) {
+            int before = read(devOutput).length();
+            devInput.write(step.command() + "\n");
+            devInput.flush();
+            PartitionableCluster.await(
+                    step.toString(), () -> step.matchesOutput(read(devOutput).substring(before)));
+        } else if (step.command().startsWith("./coterie serve ")) {
+            Path output = dir.resolve("serve.txt");
+            start(step.command(), output);
+            PartitionableCluster.await(step.toString(), () -> step.matchesOutput(read(output)));
+        } else if (step.command().equals("./coterie status")) {
+            // Who looks too early looks again.
+            PartitionableCluster.await(
+                    step.toString(), () -> step.matchesOutput(outputOf(step.command())));
+        } else {
+            String output = outputOf(step.command());
+            assertThat(step.matchesOutput(output)).as("%s%nprinted%n%s", step, output).isTrue();
+        }
+    }
+
+    private String outputOf(String command) {
+        Path output = dir.resolve("output.txt");
+        start(command, output).onExit().join();
+        return read(output);
+    }
+
+    /** Starts a line of shell in a directory that looks like the project's. */
+    private Process start(String line, Path output) {
+        ProcessBuilder shell =
+                new ProcessBuilder("/bin/sh", "-c", line)
+                        .directory(dir.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(output.toFile());
+        shell.environment().put("COTERIE_CLASSPATH", ArchivedClasses.CLASS_PATH);
+        shell.environment().put("COTERIE_URL", "http://" + substitutions.get("127.0.0.1:8101"));
+        // The optimising compiler would take the cores from nodes that live for seconds.
+        shell.environment()
+                .put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=node.jsa");
+        shell.environment().put("CURL_HOME", dir.toString());
+        try {
+            Process process = shell.start();
+            started.add(process);
+            return process;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @AfterEach
+    void killRemainingProcesses() {
+        for (Process process : started) {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
+        }
+    }
+}

@@ -1,0 +1,299 @@
+package coterie.cli.endtoend.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.PartitionableCluster;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.TestReporter;
+
+/**
+ * Clients that read and write all the while, and check every answer: strict, W = 2 and R = 2 of N =
+ * 3. Each key has one client that writes it, numbers in their order; all read it. A read must bring
+ * a number no less than any that was acknowledged, or read, before the read began.
+ */
+final class StrictQuorumLoad implements AutoCloseable {
+
+    private static final Map<String, String> STRICT =
+            Map.of(
+                    "Coterie-N", "3",
+                    "Coterie-R", "2",
+                    "Coterie-W", "2",
+                    "Coterie-Quorum", "strict");
+
+    /** Between an answer and the client's next request. */
+    private static final long PAUSE_MILLIS = 2;
+
+    private static final long REQUEST_SECONDS = 20;
+
+    /** For each client to end its request. */
+    private static final long TIMEOUT_SECONDS = 2 * REQUEST_SECONDS;
+
+    private final PartitionableCluster cluster;
+    private final int keys;
+    private final AtomicLongArray highestObserved;
+    private final List<Client> clients = new ArrayList<>();
+    private final ScheduledExecutorService scheduler;
+    private final Map<String, Phase> phases = new LinkedHashMap<>();
+    private final AtomicReference<@Nullable Throwable> firstError = new AtomicReference<>();
+    private final HttpClient http = HttpClient.newHttpClient();
+    private volatile int[] targetNodes = {0};
+    private volatile Phase phase = new Phase();
+
+    /** What became of the requests between two points in time. */
+    private static final class Phase {
+        private final List<Long> latenciesMicros = new ArrayList<>();
+        private final List<String> failures = new ArrayList<>();
+
+        synchronized void recordLatency(long nanos) {
+            latenciesMicros.add(nanos / 1_000);
+        }
+
+        synchronized void recordFailure(String description) {
+            failures.add(description);
+        }
+
+        synchronized int requests() {
+            return latenciesMicros.size() + failures.size();
+        }
+
+        synchronized long percentileMicros(double fraction) {
+            long[] sorted = latenciesMicros.stream().mapToLong(Long::longValue).sorted().toArray();
+            return sorted.length == 0 ? 0 : sorted[(int) (fraction * (sorted.length - 1))];
+        }
+
+        synchronized List<String> failures() {
+            return List.copyOf(failures);
+        }
+    }
+
+    StrictQuorumLoad(PartitionableCluster cluster, int keys, int clients) {
+        this.cluster = cluster;
+        this.keys = keys;
+        this.highestObserved = new AtomicLongArray(keys);
+        for (int client = 0; client < clients; client++) {
+            this.clients.add(new Client(client, clients));
+        }
+        this.scheduler = Executors.newScheduledThreadPool(clients);
+    }
+
+    /** From now on requests go to these nodes, and none is left at another. */
+    void useNodes(int... nodes) {
+        targetNodes = nodes;
+        clients.forEach(Client::awaitCurrentRequest);
+    }
+
+    /** What follows belongs to a phase of this name. */
+    void startPhase(String name) {
+        boolean isFirstPhase = phases.isEmpty();
+        Phase next = new Phase();
+        phases.put(name, next);
+        phase = next;
+        if (isFirstPhase) {
+            for (Client client : clients) {
+                var _ =
+                        scheduler.scheduleWithFixedDelay(
+                                client, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    /** Has so many requests made in a phase of their own. */
+    void runPhase(String name, int requests) {
+        startPhase(name);
+        Phase running = phases.get(name);
+        PartitionableCluster.await(
+                requests + " requests were made",
+                () ->
+                        running == null
+                                || running.requests() >= requests
+                                || firstError.get() != null);
+    }
+
+    /** Has each client end the request that it has begun, and begin no other. */
+    void stop() throws InterruptedException {
+        scheduler.shutdown();
+        assertThat(scheduler.awaitTermination(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /** Makes one request each time that it is run. Whatever it throws ends it. */
+    private final class Client implements Runnable {
+        private final int clientIndex;
+        private final int clientCount;
+        private final SplittableRandom random;
+        private final @Nullable String[] contexts = new String[keys];
+        private final long[] lastWritten = new long[keys];
+
+        Client(int clientIndex, int clientCount) {
+            this.clientIndex = clientIndex;
+            this.clientCount = clientCount;
+            this.random = new SplittableRandom(clientIndex);
+        }
+
+        synchronized void awaitCurrentRequest() {}
+
+        @Override
+        public synchronized void run() {
+            try {
+                int key = random.nextInt(keys);
+                if (key % clientCount == clientIndex && random.nextBoolean()) {
+                    write(random, key, ++lastWritten[key], contexts);
+                } else {
+                    read(random, key);
+                }
+            } catch (InterruptedException | AssertionError | RuntimeException e) {
+                firstError.compareAndSet(null, e);
+                scheduler.shutdown();
+            }
+        }
+    }
+
+    private HttpRequest.Builder request(SplittableRandom random, int key) {
+        int[] nodes = targetNodes;
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(
+                                URI.create(
+                                        cluster.url(nodes[random.nextInt(nodes.length)])
+                                                + "/v1/kv/load/k"
+                                                + key))
+                        .timeout(Duration.ofSeconds(REQUEST_SECONDS));
+        STRICT.forEach(request::header);
+        return request;
+    }
+
+    /**
+     * Sends it, and notes what became of it in the phase in which it began; null where it failed.
+     */
+    private @Nullable HttpResponse<String> send(HttpRequest request) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        Phase startPhase = phase;
+        String failure;
+        try {
+            HttpResponse<String> response =
+                    http.send(request, HttpResponse.BodyHandlers.ofString());
+            if (response.statusCode() < 500) {
+                startPhase.recordLatency(System.nanoTime() - startNanos);
+                return response;
+            }
+            failure = response.statusCode() + " " + response.body();
+        } catch (IOException e) {
+            failure = e.toString();
+        }
+        startPhase.recordFailure(request.method() + " " + request.uri() + ": " + failure);
+        return null;
+    }
+
+    private void write(SplittableRandom random, int key, long value, @Nullable String[] contexts)
+            throws InterruptedException {
+        HttpRequest.Builder request =
+                request(random, key)
+                        .header("Content-Type", "text/plain")
+                        .PUT(HttpRequest.BodyPublishers.ofString(Long.toString(value)));
+        String context = contexts[key];
+        if (context != null) {
+            request.header("Coterie-Context", context);
+        }
+        HttpResponse<String> response = send(request.build());
+        if (response != null) {
+            assertThat(response.statusCode()).as(response.body()).isEqualTo(204);
+            contexts[key] = response.headers().firstValue("Coterie-Context").orElseThrow();
+            highestObserved.accumulateAndGet(key, value, Math::max);
+        }
+    }
+
+    private void read(SplittableRandom random, int key) throws InterruptedException {
+        long minimum = highestObserved.get(key);
+        HttpResponse<String> response =
+                send(
+                        request(random, key)
+                                .header("Accept", "application/vnd.coterie.object+json")
+                                .GET()
+                                .build());
+        if (response != null) {
+            long value = maxSiblingValue(response);
+            assertThat(value)
+                    .as("k%d at %s: %s", key, response.uri(), response.body())
+                    .isGreaterThanOrEqualTo(minimum);
+            highestObserved.accumulateAndGet(key, value, Math::max);
+        }
+    }
+
+    /** The greatest number among the siblings. */
+    private static long maxSiblingValue(HttpResponse<String> response) {
+        if (response.statusCode() == 404) {
+            return 0;
+        }
+        long max = 0;
+        for (JsonNode sibling : ResponseJson.parse(bytes(response)).path("siblings")) {
+            max = Math.max(max, Long.parseLong(sibling.path("text").asText()));
+        }
+        return max;
+    }
+
+    private static byte[] bytes(HttpResponse<String> response) {
+        return response.body().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Reads every key once more. */
+    void assertNoLostOrStaleValues() throws InterruptedException {
+        stop();
+        assertThat(firstError.get()).isNull();
+        SplittableRandom random = new SplittableRandom();
+        for (int key = 0; key < keys; key++) {
+            read(random, key);
+        }
+    }
+
+    void report(TestReporter reporter) {
+        Phase baseline = phases.values().iterator().next();
+        phases.forEach((name, results) ->
+                reporter.publishEntry(
+                        name,
+                        String.format(
+                                Locale.ROOT,
+                                "%d requests, %d failed; p50 %d us, p99 %d us, %.2f of the quiet p99",
+                                results.requests(),
+                                results.failures().size(),
+                                results.percentileMicros(0.5),
+                                results.percentileMicros(0.99),
+                                (double) results.percentileMicros(0.99)
+                                        / baseline.percentileMicros(0.99))));
+    }
+
+    /**
+     * No request failed but those that a killed process took with it.
+     *
+     * @param phaseWithKill the phase in which one was killed, or an empty text
+     */
+    void assertNoFailuresExceptIn(String phaseWithKill) {
+        phases.forEach((name, results) -> {
+            if (!name.equals(phaseWithKill)) {
+                assertThat(results.failures()).as(name).isEmpty();
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        scheduler.shutdownNow();
+    }
+}

@@ -1,0 +1,129 @@
+package coterie.cli.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.config.Settings;
+import coterie.server.HostContext;
+import coterie.server.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a start says, and what one that fails leaves behind. */
+@Timeout(120)
+@Tag("ci")
+class NodeStartupTest {
+
+    private static final String URL_PATTERN = "http://127\\.0\\.0\\.1:[1-9][0-9]{3,4}";
+
+    /** Two pages, of which LMDB reads one to open a file at all. */
+    private static final int LMDB_META_BYTES = 8192;
+
+    @TempDir private Path directory;
+
+    @Test
+    void nodePrintsItsEphemeralPort() {
+        String peer = "127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
+        try (NodeUnderTest node =
+                NodeUnderTest.start(
+                        directory,
+                        "serve",
+                        "--id",
+                        "n1",
+                        "--cluster",
+                        "n1=" + peer,
+                        "--http",
+                        "127.0.0.1:0",
+                        "--data",
+                        directory.resolve("data").toString())) {
+            String ready = node.nextLine();
+            assertThat(ready).matches("ready " + URL_PATTERN);
+            String url = ready.substring("ready ".length());
+            assertThat(CliResult.run("status", "--url", url).out())
+                    .contains(" " + url.substring("http://".length()) + " ");
+        }
+    }
+
+    @Test
+    void devClusterPrintsItsChosenPorts() {
+        try (NodeUnderTest cluster =
+                NodeUnderTest.start(
+                        directory,
+                        "dev",
+                        "--nodes",
+                        "2",
+                        "--http-port",
+                        "0",
+                        "--data",
+                        directory.resolve("cluster").toString())) {
+            String ready = cluster.nextLine();
+            assertThat(ready).matches("ready " + URL_PATTERN + " " + URL_PATTERN);
+            assertThat(CliResult.run("keys", "b", "--url", ready.split(" ", -1)[2]).status())
+                    .isZero();
+        }
+    }
+
+    private LocalCluster cluster() throws Exception {
+        HostContext host =
+                new HostContext(
+                        2,
+                        "test",
+                        error -> {
+                            throw new IllegalStateException(error);
+                        });
+        int port = NodeUnderTest.freePorts(1).getFirst();
+        return new LocalCluster(1, port, directory, Settings.defaults(), host);
+    }
+
+    /** Those in the directory that this process has open; none where the system does not tell. */
+    private List<Path> openFiles() throws IOException {
+        Path descriptors = Path.of("/proc/self/fd");
+        List<Path> open = new ArrayList<>();
+        if (Files.isDirectory(descriptors)) {
+            try (Stream<Path> links = Files.list(descriptors)) {
+                for (Path link : links.filter(Files::isSymbolicLink).toList()) {
+                    open.add(Files.readSymbolicLink(link));
+                }
+            } catch (NoSuchFileException closedMeanwhile) {
+                return openFiles();
+            }
+        }
+        open.removeIf(file -> !file.startsWith(directory));
+        return open;
+    }
+
+    @Test
+    void failedStartReleasesDataDirectory() throws Exception {
+        LocalCluster first = cluster();
+        first.start();
+        first.stop();
+        Path dataFile = directory.resolve("n1/shard-1/data.mdb");
+        byte[] intact = Files.readAllBytes(dataFile);
+        for (int intactBytes : new int[] {0, LMDB_META_BYTES}) {
+            Files.write(dataFile, Arrays.copyOf(Arrays.copyOf(intact, intactBytes), intact.length));
+            assertThatThrownBy(() -> cluster().start()).hasMessageContaining("shard-1");
+        }
+        Files.write(dataFile, intact);
+        Path invalidLog = Files.createDirectory(directory.resolve("n1/shard-1/log-9"));
+        assertThatThrownBy(() -> cluster().start()).hasMessageContaining("log-9");
+        assertThat(openFiles()).isEmpty();
+
+        Files.delete(invalidLog);
+        LocalCluster restarted = cluster();
+        restarted.start();
+        assertThat(restarted.runningServer(restarted.nodes().getFirst())).isNotNull();
+        restarted.stop();
+    }
+}

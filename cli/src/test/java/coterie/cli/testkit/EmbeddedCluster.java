@@ -1,0 +1,89 @@
+package coterie.cli.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ApiClient;
+import coterie.client.Coterie;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.ring.ClusterId;
+import coterie.server.HostContext;
+import coterie.server.LocalCluster;
+import coterie.server.StartException;
+import java.nio.file.Path;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+
+/**
+ * Nodes in the tests' own process, which start much sooner than those of a {@link
+ * PartitionableCluster}.
+ */
+public final class EmbeddedCluster implements AutoCloseable {
+
+    private final Queue<Throwable> fatalErrors = new ConcurrentLinkedQueue<>();
+    private final LocalCluster cluster;
+
+    public EmbeddedCluster(Path directory, int nodes, SettingSources sources)
+            throws StartException, InterruptedException {
+        if (!sources.has(Setting.PARTITIONS)) {
+            sources.flag(Setting.PARTITIONS, "8");
+        }
+        cluster =
+                new LocalCluster(
+                        nodes,
+                        NodeUnderTest.freePorts(nodes).getFirst(),
+                        directory,
+                        Settings.from(sources.flag(Setting.STORAGE_SHARDS, "2")),
+                        new HostContext(1, "test", fatalErrors::add));
+        cluster.start();
+    }
+
+    /** Founders take an id of their own a moment after they have met, one after the other. */
+    public EmbeddedCluster awaitClusterId() {
+        int partitions = api(0).getJson("/v1/cluster").path("partitions").intValue();
+        String bootstrapId = ClusterId.of(cluster.nodes(), partitions).value();
+        for (String url : cluster.urls()) {
+            PartitionableCluster.await(
+                    url + " knows the cluster's own id",
+                    () -> !new ApiClient(url).clusterId().equals(bootstrapId));
+        }
+        return this;
+    }
+
+    public String url(int node) {
+        return cluster.urls().get(node);
+    }
+
+    public ApiClient api(int node) {
+        return new ApiClient(url(node));
+    }
+
+    public Coterie client() {
+        return Coterie.builder(cluster.urls().toArray(String[]::new)).attempts(12).build();
+    }
+
+    /** Runs a command against a node. */
+    public CliResult run(int node, Object... arguments) {
+        return CliResult.run(
+                Stream.concat(
+                                Stream.of(arguments).map(Object::toString),
+                                Stream.of("--url", url(node)))
+                        .toArray(String[]::new));
+    }
+
+    public void kill(int node) {
+        cluster.kill(cluster.nodes().get(node));
+    }
+
+    public void start(int node) throws StartException, InterruptedException {
+        cluster.start(cluster.nodes().get(node));
+    }
+
+    @Override
+    public void close() {
+        cluster.nodes().forEach(cluster::kill);
+        assertThat(fatalErrors).isEmpty();
+    }
+}

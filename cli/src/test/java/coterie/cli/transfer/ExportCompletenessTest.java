@@ -1,0 +1,356 @@
+package coterie.cli.transfer;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import coterie.cli.api.ApiClient;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.testkit.ArchivedClasses;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup or export that succeeds is complete, or says what it lacks. */
+@Tag("ci")
+class ExportCompletenessTest {
+
+    @TempDir private Path directory;
+
+    private final List<HttpServer> proxies = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        proxies.forEach(proxy -> proxy.stop(0));
+    }
+
+    private EmbeddedCluster cluster(String name, int nodes) throws Exception {
+        SettingSources fastProbes = new SettingSources().flag(Setting.PROBE_INTERVAL, "200ms");
+        return new EmbeddedCluster(directory.resolve(name), nodes, fastProbes).awaitClusterId();
+    }
+
+    private static CliResult run(Object... arguments) {
+        return CliResult.run(Stream.of(arguments).map(Object::toString).toArray(String[]::new));
+    }
+
+    private static CliResult withInput(byte[] input, Object... arguments) {
+        InputStream before = System.in;
+        System.setIn(new ByteArrayInputStream(input));
+        try {
+            return run(arguments);
+        } finally {
+            System.setIn(before);
+        }
+    }
+
+    /** Starts a proxy for GET that rewrites targets and response bodies, and returns its URL. */
+    private String proxy(
+            ApiClient node, UnaryOperator<String> rewriteTarget, UnaryOperator<String> rewriteBody)
+            throws IOException {
+        HttpServer proxy =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        proxy.createContext(
+                "/",
+                exchange -> {
+                    Map<String, String> headers = new HashMap<>();
+                    for (String name : List.of("Accept", "Coterie-R")) {
+                        ClientOptions.Consistency.putIfNotNull(
+                                headers, name, exchange.getRequestHeaders().getFirst(name));
+                    }
+                    String target = rewriteTarget.apply(exchange.getRequestURI().toString());
+                    ApiClient.ApiResponse response = node.request("GET", target, headers, null);
+                    exchange.sendResponseHeaders(response.status(), 0);
+                    exchange.getResponseBody()
+                            .write(
+                                    rewriteBody
+                                            .apply(new String(response.body(), UTF_8))
+                                            .getBytes(UTF_8));
+                    exchange.close();
+                });
+        proxy.start();
+        proxies.add(proxy);
+        return "http://127.0.0.1:" + proxy.getAddress().getPort();
+    }
+
+    private static List<String> lines(Path dump, String bucket, boolean strong) throws IOException {
+        ExportIndex export = Objects.requireNonNull(ExportIndex.load(dump));
+        return Files.readAllLines(
+                export.file(
+                        dump, export.parts().indexOf(new ExportIndex.BucketPart(bucket, strong))));
+    }
+
+    private static void setProperties(EmbeddedCluster cluster, String bucket, String json) {
+        cluster.api(0)
+                .request("PUT", "/v1/buckets/" + bucket, Map.of(), json.getBytes(UTF_8))
+                .requireSuccess();
+    }
+
+    @Test
+    void anExportNamesTheStrongKeysThatItLeavesOut() throws Exception {
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            cluster.run(0, "put", "b", "k", "v").assertSuccess();
+            assertThat(cluster.run(0, "export", "b").err()).isEmpty();
+            assertThat(cluster.api(0).getJson("/v1/node").at("/strong/inUse").asBoolean())
+                    .isFalse();
+            cluster.run(0, "put", "--strong", "b", "k", "v").assertSuccess();
+            cluster.run(0, "put", "--strong", "accounts", "k", "v").assertSuccess();
+
+            CliResult mixed = cluster.run(0, "export", "b");
+            CliResult strong = cluster.run(0, "export", "accounts");
+
+            assertThat(mixed.assertSuccess()).hasLineCount(1);
+            assertThat(mixed.err()).contains("strong keys that were not exported: 1");
+            assertThat(strong.status()).isEqualTo(1);
+            assertThat(strong.err()).contains("with --strong");
+        }
+    }
+
+    @Test
+    void aProxyThatChangesKeysStopsExportAndImport() throws Exception {
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            for (String key : List.of("a//b", "a/b")) {
+                cluster.run(0, "put", "b", key, key).assertSuccess();
+                cluster.run(0, "put", "--strong", "b", key, key).assertSuccess();
+            }
+            cluster.run(0, "put", "c", "x;y", "v").assertSuccess();
+            String url =
+                    proxy(
+                            cluster.api(0),
+                            path -> path.replaceAll("(%2F|/)+", "/").replace("%3By", ""),
+                            body -> body);
+            byte[] exported = cluster.run(0, "export", "b").assertSuccess().getBytes(UTF_8);
+
+            assertThat(
+                            List.of(
+                                    run("export", "b", "--url", url),
+                                    run("export", "b", "--strong", "--url", url),
+                                    run("export", "c", "--url", url),
+                                    run("get", "b", "a//b", "--url", url),
+                                    run("delete", "b", "a//b", "--url", url),
+                                    run("put", "b", "a//b", "v", "--url", url),
+                                    withInput(exported, "import", "b", "-", "--url", url)))
+                    .allSatisfy(result -> {
+                        assertThat(result.status()).isEqualTo(1);
+                        assertThat(result.err()).contains("path-changed: ");
+                    });
+        }
+    }
+
+    @Test
+    void exportWorksThroughOneUrlAndResumedRunReportsEarlierOmissions() throws Exception {
+        Path dump = directory.resolve("dump");
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            setProperties(cluster, "a", "{\"n\":2}");
+            cluster.run(0, "put", "a", "k", "v").assertSuccess();
+            cluster.run(0, "put", "b", "k", "v").assertSuccess();
+            String address = cluster.url(0).replace("http://", "");
+            String closedAddress = "127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
+            String url =
+                    proxy(
+                            cluster.api(0),
+                            path -> path.replace("/v1/kv/b?", "/broken?"),
+                            body ->
+                                    body.replace(address, closedAddress)
+                                            .replace("[\"k\"]", "[\"gone\",\"k\"]"));
+            assertThat(run("export-all", dump, "--url", url).err())
+                    .contains("[1/2] a", "not-found");
+            assertThat(Objects.requireNonNull(ExportIndex.load(dump)).properties())
+                    .containsOnlyKeys("a");
+            Files.delete(dump.resolve("1-a.jsonl"));
+            cluster.run(0, "put", "0", "k", "v").assertSuccess();
+
+            CliResult resumed = cluster.run(0, "export-all", dump);
+
+            assertThat(resumed.err())
+                    .contains("had no value when they were read: 1 (a/gone)", "exported all");
+            for (String bucket : List.of("a", "b", "0")) {
+                assertThat(lines(dump, bucket, false)).hasSize(1);
+            }
+        }
+    }
+
+    @Test
+    void exportWithMemberDownRequiresAllowMissing() throws Exception {
+        Path dump = directory.resolve("dump");
+        try (EmbeddedCluster cluster = cluster("three", 3)) {
+            IntStream.range(0, 10)
+                    .forEach(i -> cluster.run(0, "put", "b", "k" + i, "v").assertSuccess());
+            cluster.run(0, "put", "--strong", "b", "k", "v").assertSuccess();
+            cluster.kill(2);
+            await(
+                    "n3 is down",
+                    () ->
+                            !cluster.api(0)
+                                    .getJson("/v1/cluster")
+                                    .at("/members/2/reachable")
+                                    .asBoolean());
+
+            assertThat(cluster.run(0, "export-all", dump).err())
+                    .contains("unreachable: n3", "--allow-missing");
+            CliResult allowed = cluster.run(0, "export-all", dump, "--allow-missing");
+
+            allowed.assertSuccess();
+            assertThat(allowed.err()).contains("members that were not read", ": 1 (n3)");
+            assertThat(lines(dump, "b", false)).hasSize(10);
+            assertThat(lines(dump, "b", true)).hasSize(1);
+
+            setProperties(cluster, "single?forget=earlier-n", "{\"n\":1}");
+            IntStream.range(0, 10).forEach(i -> cluster.run(0, "put", "single", "k" + i, "v"));
+            CliResult lossy =
+                    cluster.run(0, "export-all", directory.resolve("lossy"), "--allow-missing");
+            assertThat(lossy.status()).isEqualTo(1);
+            assertThat(lossy.err()).contains(": 1 (single)", "incomplete: ");
+        }
+    }
+
+    private static byte[] backUp(EmbeddedCluster cluster, int node) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        CliResult result = CliResult.runWithOutput(out, "backup", "-", "--url", cluster.url(node));
+        assertThat(result.status()).as(result.err()).isZero();
+        return out.toByteArray();
+    }
+
+    @Test
+    void backupsOfThreeNodesAreMergedAndImportedIntoSingleNodeCluster() throws Exception {
+        Path dump = directory.resolve("dump");
+        Path n1 = directory.resolve("n1.zip");
+        Path n2 = directory.resolve("n2.zip");
+        byte[] stale;
+        try (EmbeddedCluster cluster = cluster("three", 3)) {
+            setProperties(cluster, "single?forget=earlier-n", "{\"n\":1}");
+            await(
+                    "all know it",
+                    () -> cluster.api(2).bucketProperties("single").path("n").asInt() == 1);
+            IntStream.range(0, 20)
+                    .forEach(i -> cluster.run(0, "put", "single", "k" + i, "v").assertSuccess());
+            for (String key : List.of("deleted", "changed")) {
+                cluster.run(0, "put", "b", key, "old", "--w", "all").assertSuccess();
+                cluster.run(0, "put", "--strong", "b", key, "old").assertSuccess();
+            }
+            stale = backUp(cluster, 2);
+            cluster.run(0, "delete", "b", "deleted", "--w", "all").assertSuccess();
+            cluster.run(0, "put", "b", "changed", "sibling", "--w", "all").assertSuccess();
+            cluster.run(0, "delete", "--strong", "b", "deleted").assertSuccess();
+            cluster.run(0, "put", "--strong", "b", "changed", "new").assertSuccess();
+            Files.write(n1, backUp(cluster, 0));
+            Files.write(n2, backUp(cluster, 1));
+        }
+
+        assertThat(run("export-all", dump, "--from-backups", n1, n2).err())
+                .contains("no backup of [n3]");
+        assertThat(
+                        run(
+                                        "export-all",
+                                        directory.resolve("lossy"),
+                                        "--allow-missing",
+                                        "--from-backups",
+                                        n1,
+                                        n2)
+                                .err())
+                .contains("(single: ", "incomplete: ");
+        withInput(stale, "export-all", dump, "--from-backups", "-", n1, n2).assertSuccess();
+
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            cluster.run(0, "import-all", dump).assertSuccess();
+            assertThat(cluster.run(0, "keys", "single").assertSuccess()).hasLineCount(20);
+            assertThat(cluster.api(0).bucketProperties("single").path("n").asInt()).isEqualTo(1);
+            assertThat(cluster.run(0, "export", "b").assertSuccess())
+                    .hasLineCount(1)
+                    .contains("\"old\"", "\"sibling\"");
+            assertThat(cluster.run(0, "export", "b", "--strong").assertSuccess())
+                    .hasLineCount(1)
+                    .contains("\"new\"");
+        }
+    }
+
+    @Test
+    void restoreReadsStandardInputAndOverwritesOnlyUnfinishedRestore() throws Exception {
+        byte[] backup;
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            withInput("v".getBytes(UTF_8), "put", "b", "k", "@-", "--url", cluster.url(0))
+                    .assertSuccess();
+            backup = backUp(cluster, 0);
+        }
+        Path data = Files.createDirectories(directory.resolve("restored/n1"));
+        Object[] restore = {"restore", "--whole-cluster", "--id=n1", "--data", data, "-"};
+        Files.writeString(data.resolve("pod-id"), "n1");
+        Files.writeString(
+                Files.createDirectory(data.resolve("shard-0")).resolve("data.mdb"), "half");
+        assertThat(withInput(backup, restore).err()).contains("is not empty: it contains shard-0");
+        Files.createFile(data.resolve("restore.unfinished"));
+        assertThat(withInput(new byte[100], restore).err())
+                .contains("standard input is not a complete backup: it is truncated");
+
+        withInput(backup, restore).assertSuccess();
+
+        assertThat(data).isDirectoryNotContaining("glob:**/restore.*");
+        Files.createFile(data.resolve("restore.unfinished"));
+        assertThat(withInput(backup, restore).err()).contains("is not empty");
+        byte[] state = exportedState(data);
+        assertThat(withInput(state, "recover", "--data", data, "--with", "-").err())
+                .contains("belongs to n1, and so does");
+        try (EmbeddedCluster cluster = cluster("restored", 1)) {
+            assertThat(cluster.run(0, "get", "b", "k").assertSuccess()).isEqualTo("v");
+        }
+    }
+
+    @Test
+    void aRestoreThatCannotWriteNamesTheCause() throws Exception {
+        Path backup = directory.resolve("n1.zip");
+        try (EmbeddedCluster cluster = cluster("one", 1)) {
+            for (int i = 0; i < 16; i++) {
+                cluster.run(0, "put", "b", "k" + i, "x".repeat(500_000)).assertSuccess();
+            }
+            Files.write(backup, backUp(cluster, 0));
+        }
+        Path data = directory.resolve("restored");
+        List<String> command =
+                new ArrayList<>(List.of("bash", "-c", "ulimit -f 2048 && exec \"$@\"", "bash"));
+        command.addAll(ArchivedClasses.javaCommand());
+        command.addAll(
+                List.of(
+                        "coterie.cli.Main",
+                        "restore",
+                        "--whole-cluster",
+                        "--id=n1",
+                        "--data=" + data,
+                        backup.toString()));
+
+        Process restore = new ProcessBuilder(command).redirectErrorStream(true).start();
+
+        assertThat(new String(restore.getInputStream().readAllBytes(), UTF_8))
+                .contains("not-restored: cannot write to " + data, "size limit")
+                .doesNotContain("LMDB", "error code");
+        assertThat(restore.waitFor()).isEqualTo(1);
+    }
+
+    private static byte[] exportedState(Path data) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        CliResult.runWithOutput(out, "recover", "--data", data.toString(), "--export", "-")
+                .assertSuccess();
+        return out.toByteArray();
+    }
+}

@@ -1,0 +1,29 @@
+package coterie.dynamodb.store;
+
+import coterie.replication.api.StrongKeys;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.shard.BackgroundBudget;
+import coterie.ring.Key;
+import coterie.ring.Partitioner;
+
+/** What the DynamoDB API needs of its node. Thread-safe, except for the budget. */
+public interface NodeServices {
+    StrongKeys strongKeys();
+
+    Partitioner partitioner();
+
+    /** Whether the features and formats of a version may be used. */
+    boolean supports(ClusterVersion version);
+
+    /** The cluster time, or {@link Value#NO_TIME} until the node has received it. */
+    long clusterMillis();
+
+    /** Whether strong keys are in use, and this node is the first reachable primary of the key. */
+    boolean isFirstReachablePrimary(Key key);
+
+    /** The budget of the first loop. */
+    BackgroundBudget backgroundBudget();
+
+    /** How much memory the node's requests may hold together. */
+    long maxRequestMemoryBytes();
+}

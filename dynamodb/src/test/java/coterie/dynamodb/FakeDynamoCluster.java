@@ -1,0 +1,159 @@
+package coterie.dynamodb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.dynamodb.store.Loop;
+import coterie.dynamodb.store.NodeServices;
+import coterie.dynamodb.value.DynamoJson;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Grant.Role;
+import coterie.replication.shard.BackgroundBudget;
+import coterie.replication.testkit.FakeEnvironment;
+import coterie.ring.Key;
+import coterie.ring.Partitioner;
+import coterie.storage.testkit.VirtualTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Three nodes of two loops each on {@link ScriptedStrongKeys}. Node 0 is the nearest to the keys,
+ * and nodes 0 and 1 both run the jobs. Only node 2 has {@code dynamodb.echo-options}.
+ */
+final class FakeDynamoCluster {
+    final VirtualTime time = new VirtualTime();
+    final ScriptedStrongKeys keys = new ScriptedStrongKeys(time);
+    BiPredicate<Role, String> isAllowed = (_, _) -> true;
+    ClusterVersion version = ClusterVersion.LATEST;
+    Consumer<Runnable> auditRecordWriter = Runnable::run;
+    int jobRunnerCount = 2;
+    private final List<DynamoDb> nodes = new ArrayList<>();
+    private final List<FakeEnvironment> environments = new ArrayList<>();
+
+    FakeDynamoCluster() {
+        for (int node = 0; node < 3; node++) {
+            FakeEnvironment environment =
+                    new FakeEnvironment(time, new SplittableRandom(node), (_, _) -> {});
+            NodeServices cluster =
+                    new Member(
+                            this,
+                            node,
+                            keys.new NodeView(node == 0 ? 1 : 3),
+                            new BackgroundBudget(environment, 16 << 10, 1));
+            environments.add(environment);
+            nodes.add(
+                    new DynamoDb(
+                            Stream.generate(() -> new Loop(cluster, environment, environment, 2))
+                                    .limit(2)
+                                    .toList(),
+                            node == 2));
+            nodes.getLast().start();
+        }
+    }
+
+    private record Member(
+            FakeDynamoCluster cluster,
+            int node,
+            StrongKeys strongKeys,
+            BackgroundBudget backgroundBudget)
+            implements NodeServices {
+        @Override
+        public Partitioner partitioner() {
+            return ScriptedStrongKeys.PARTITIONER;
+        }
+
+        @Override
+        public boolean supports(ClusterVersion version) {
+            return cluster.version.isAtLeast(version);
+        }
+
+        @Override
+        public long clusterMillis() {
+            return cluster.time.wallMillis();
+        }
+
+        @Override
+        public boolean isFirstReachablePrimary(Key key) {
+            return node < cluster.jobRunnerCount;
+        }
+
+        @Override
+        public long maxRequestMemoryBytes() {
+            return 64 << 20;
+        }
+    }
+
+    void crash(int node) {
+        environments.get(node).crash();
+    }
+
+    void send(int node, String operation, byte[] body, Consumer<ObjectNode> listener) {
+        nodes.get(node)
+                .execute(
+                        Requests.of(operation, body, isAllowed, auditRecordWriter),
+                        response ->
+                                time.schedule(
+                                        0,
+                                        () -> listener.accept(DynamoJson.parse(response.body()))));
+    }
+
+    /** Sends a request. The result lets time pass until the response arrives. */
+    Supplier<ObjectNode> sendAsync(int node, String operation, byte[] body) {
+        List<ObjectNode> responses = new ArrayList<>();
+        send(node, operation, body, responses::add);
+        return () -> {
+            await(() -> !responses.isEmpty());
+            return responses.getFirst();
+        };
+    }
+
+    Supplier<ObjectNode> sendAsync(int node, String operation, JsonNode request) {
+        return sendAsync(node, operation, DynamoJson.bytes(request));
+    }
+
+    void await(BooleanSupplier condition) {
+        long end = time.nanos() + 60_000 * VirtualTime.MILLI;
+        while (!condition.getAsBoolean()) {
+            if (!time.step(end)) {
+                throw new AssertionError("nothing happened for a minute");
+            }
+        }
+    }
+
+    ObjectNode call(String operation, JsonNode request) {
+        return sendAsync(0, operation, request).get();
+    }
+
+    ObjectNode callSuccessfully(String operation, JsonNode request) {
+        return callSuccessfully(0, operation, request);
+    }
+
+    ObjectNode callSuccessfully(int node, String operation, JsonNode request) {
+        ObjectNode response = sendAsync(node, operation, request).get();
+        assertThat(Requests.errorName(response)).as(response.path("message").asText()).isEmpty();
+        return response;
+    }
+
+    /** The items of all pages. */
+    List<JsonNode> readAllPages(String operation, ObjectNode firstRequest) {
+        List<JsonNode> items = new ArrayList<>();
+        ObjectNode request = firstRequest.deepCopy();
+        for (int pages = 0; pages < 1_000; pages++) {
+            ObjectNode page = callSuccessfully(operation, request);
+            page.path("Items").forEach(items::add);
+            if (!page.has("LastEvaluatedKey")) {
+                return items;
+            }
+            request.set("ExclusiveStartKey", page.get("LastEvaluatedKey"));
+        }
+        throw new AssertionError("the pages do not end");
+    }
+}

@@ -1,0 +1,63 @@
+package coterie.http.keys;
+
+import coterie.http.edge.AdmissionControl;
+import coterie.http.edge.BodyReader;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestFilter;
+import coterie.replication.api.Failure;
+import coterie.replication.membership.metadata.Grant;
+import coterie.replication.strong.lock.FencingTokenValidator;
+import coterie.replication.strong.lock.LockName;
+import coterie.replication.strong.register.FencingToken;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admits a request to strong keys once its event loop has capacity, and its fencing token is known
+ * to have been issued by its lock.
+ */
+public record StrongKeyAdmission(AdmissionControl admission, FencingTokenValidator tokenValidator) {
+
+    /**
+     * As {@link AdmissionControl#admit}; {@code onAdmitted} may be called on any thread.
+     *
+     * @param onFailure hears why the lock could not be read
+     */
+    void admit(
+            HttpExchange exchange,
+            long timeoutNanos,
+            @Nullable BodyReader body,
+            @Nullable FencingToken fencingToken,
+            Consumer<Failure> onFailure,
+            LongConsumer onAdmitted) {
+        if (fencingToken == null) {
+            admission.admit(exchange, timeoutNanos, body, onAdmitted);
+            return;
+        }
+        RequestFilter.requireRole(
+                exchange, Grant.Role.WRITE, LockName.scopeOf(fencingToken.lock()));
+        long deadline = System.nanoTime() + timeoutNanos;
+        Runnable onValidToken = () -> onAdmitted.accept(Math.max(1, deadline - System.nanoTime()));
+        LongConsumer onUnknownToken =
+                newestToken -> {
+                    BodyReader.releaseIfAny(body);
+                    Problem problem =
+                            LockRoutes.unknownToken(
+                                    fencingToken.lock(), fencingToken.token(), newestToken);
+                    exchange.runOnEventLoop(() -> exchange.sendProblem(problem));
+                };
+        admission.admit(
+                exchange,
+                timeoutNanos,
+                body,
+                remainingNanos ->
+                        tokenValidator.check(
+                                fencingToken,
+                                remainingNanos,
+                                onValidToken,
+                                onUnknownToken,
+                                onFailure));
+    }
+}

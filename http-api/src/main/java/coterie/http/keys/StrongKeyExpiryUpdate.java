@@ -1,0 +1,69 @@
+package coterie.http.keys;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.strong.register.Condition;
+import java.util.function.BiConsumer;
+
+/**
+ * Changes the expiry of a strong key: it reads the value, and writes it again if it is unchanged.
+ *
+ * @param condition the client's own
+ * @param deadlineNanos by {@link System#nanoTime}
+ * @param listener receives the last request and its outcome, on any thread
+ */
+record StrongKeyExpiryUpdate(
+        StrongKeys keys,
+        StrongRequest readRequest,
+        Condition condition,
+        long expiresAtMillis,
+        long deadlineNanos,
+        BiConsumer<StrongRequest, StrongOutcome> listener) {
+    void attempt() {
+        keys.execute(
+                readRequest.withTimeout(remainingNanos()),
+                outcome -> {
+                    if (!(outcome instanceof StrongOutcome.Found found)) {
+                        listener.accept(readRequest, outcome);
+                    } else if (condition instanceof Condition.Unchanged expected
+                            && !expected.equals(Condition.Unchanged.ANY)
+                            && !expected.version().equals(found.version())) {
+                        listener.accept(
+                                readRequest, new StrongOutcome.ConditionFailed(found.version()));
+                    } else {
+                        write(found);
+                    }
+                });
+    }
+
+    private void write(StrongOutcome.Found found) {
+        StrongRequest.Change change =
+                new StrongRequest.Change(
+                        new Condition.Unchanged(found.version()),
+                        found.content().expiringAt(expiresAtMillis));
+        StrongRequest write =
+                new StrongRequest(
+                        readRequest.key(),
+                        change,
+                        readRequest.fencingToken(),
+                        remainingNanos(),
+                        readRequest.trace());
+        keys.execute(
+                write,
+                outcome -> {
+                    if (!(outcome instanceof StrongOutcome.ConditionFailed)) {
+                        listener.accept(write, outcome);
+                    } else if (deadlineNanos - System.nanoTime() > 0) {
+                        attempt();
+                    } else {
+                        listener.accept(write, new Failure.Contended(readRequest.key()));
+                    }
+                });
+    }
+
+    private long remainingNanos() {
+        return Math.max(1, deadlineNanos - System.nanoTime());
+    }
+}

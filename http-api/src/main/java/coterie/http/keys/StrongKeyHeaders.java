@@ -1,0 +1,282 @@
+package coterie.http.keys;
+
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RequestRejectedException;
+import coterie.replication.strong.lock.LockName;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.strong.register.FencingToken;
+import coterie.replication.strong.register.Version;
+import coterie.ring.Key;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Parses and validates the headers of a request to a strong key. */
+public final class StrongKeyHeaders {
+
+    /** They choose a guarantee, and a strong key has one alone. */
+    private static final List<CharSequence> ORDINARY_KEY_HEADERS =
+            List.of(
+                    RequestHeaders.N,
+                    RequestHeaders.R,
+                    RequestHeaders.W,
+                    RequestHeaders.QUORUM,
+                    RequestHeaders.CONTEXT,
+                    RequestHeaders.SESSION);
+
+    public static final String REQUEST_ID = "Coterie-Request-Id";
+
+    public static final String FENCING_TOKEN = "Coterie-Fence";
+
+    /** Repeats the entity tag, which proxies change when they compress a response. */
+    static final CharSequence VERSION = HttpHeaders.createOptimized("Coterie-Version");
+
+    /** A lock's name is made of what a bucket's is; more digits are above any token. */
+    private static final Pattern FENCING_TOKEN_PATTERN = Pattern.compile("([^=]+)=([0-9]{1,19})");
+
+    private static final String IF_MATCH = "If-Match";
+    private static final String IF_NONE_MATCH = "If-None-Match";
+
+    private StrongKeyHeaders() {}
+
+    /**
+     * Checks the headers that no strong key takes.
+     *
+     * @throws RequestRejectedException naming the one that is there all the same
+     */
+    static void rejectOrdinaryKeyHeaders(MultiMap headers) {
+        for (CharSequence name : ORDINARY_KEY_HEADERS) {
+            if (headers.contains(name)) {
+                throw RequestRejectedException.badRequest(
+                        name
+                                + " applies only to ordinary keys, under /v1/kv; a strong key"
+                                + " always uses a majority of its primaries");
+            }
+        }
+        String consistency = HeaderValues.singleValue(headers, RequestHeaders.CONSISTENCY);
+        if (consistency != null && !consistency.equals("linearizable")) {
+            throw RequestRejectedException.badRequest(
+                    RequestHeaders.CONSISTENCY
+                            + " is '"
+                            + consistency
+                            + "', but a strong key is always linearizable");
+        }
+    }
+
+    /**
+     * Checks the headers of a request whose body names the keys.
+     *
+     * @throws RequestRejectedException naming one that would be without effect there
+     */
+    static void rejectSingleKeyHeaders(MultiMap headers) {
+        rejectOrdinaryKeyHeaders(headers);
+        for (String name : List.of(IF_MATCH, IF_NONE_MATCH, REQUEST_ID)) {
+            if (headers.contains(name)) {
+                throw RequestRejectedException.badRequest(
+                        name
+                                + " applies only to requests for one key; a transaction has its"
+                                + " conditions in the body and its id in the path");
+            }
+        }
+    }
+
+    /**
+     * The id under which a write takes effect once, or null.
+     *
+     * @throws RequestRejectedException where it is none
+     */
+    static @Nullable String requestId(MultiMap headers) {
+        return requestId(REQUEST_ID, HeaderValues.singleValue(headers, REQUEST_ID));
+    }
+
+    /** Validates a request id from the header or field of this name. */
+    static @Nullable String requestId(CharSequence name, @Nullable String id) {
+        if (id != null && !Key.isValidName(id)) {
+            throw RequestRejectedException.badRequest(
+                    name
+                            + " is '"
+                            + id
+                            + "', but must be 1 to "
+                            + Key.MAX_BUCKET_LENGTH
+                            + " of A-Za-z0-9._-");
+        }
+        return id;
+    }
+
+    /** Why a write under an id that was used before changed nothing. */
+    static Problem idInUse(MultiMap headers, Key key) {
+        return Problem.of(
+                ProblemCode.ID_IN_USE,
+                REQUEST_ID
+                        + " is '"
+                        + headers.get(REQUEST_ID)
+                        + "', but a write of '"
+                        + key
+                        + "' with another value or condition has already used that id");
+    }
+
+    /**
+     * The condition of a write.
+     *
+     * @throws RequestRejectedException where it is none that a write can have
+     */
+    static Condition condition(MultiMap headers) {
+        String match = HeaderValues.singleValue(headers, IF_MATCH);
+        String noneMatch = HeaderValues.singleValue(headers, IF_NONE_MATCH);
+        if (match != null && noneMatch != null) {
+            throw RequestRejectedException.badRequest(
+                    "If-Match and If-None-Match are both given, but a write can have only one"
+                            + " condition");
+        }
+        if (match != null) {
+            return match.equals("*")
+                    ? Condition.Unchanged.ANY
+                    : new Condition.Unchanged(version(match));
+        }
+        if (noneMatch == null) {
+            return Condition.Always.ALWAYS;
+        }
+        if (!noneMatch.equals("*")) {
+            throw RequestRejectedException.badRequest(
+                    "If-None-Match is '" + noneMatch + "', but must be * on a write");
+        }
+        return Condition.Absent.ABSENT;
+    }
+
+    /** The condition of a touch, which needs a value and is safe to repeat. */
+    static Condition touchCondition(MultiMap headers) {
+        for (String name : List.of(IF_NONE_MATCH, REQUEST_ID)) {
+            if (headers.contains(name)) {
+                throw RequestRejectedException.badRequest(
+                        name + " does not apply to PATCH, which takes only If-Match");
+            }
+        }
+        return condition(headers);
+    }
+
+    private static Version version(String match) {
+        String tag = match.startsWith("W/") ? match.substring(2) : match;
+        boolean isQuoted = tag.length() > 2 && tag.startsWith("\"") && tag.endsWith("\"");
+        Version version = isQuoted ? Version.parse(tag.substring(1, tag.length() - 1)) : null;
+        if (version == null) {
+            throw RequestRejectedException.badRequest(
+                    "If-Match is '"
+                            + match
+                            + "', but on a write it must be * or one ETag in double quotes");
+        }
+        return version;
+    }
+
+    /**
+     * The lock's token with which a request comes, or null.
+     *
+     * @throws RequestRejectedException where it is none
+     */
+    static @Nullable FencingToken fencingToken(MultiMap headers) {
+        String text = HeaderValues.singleValue(headers, FENCING_TOKEN);
+        if (text == null) {
+            return null;
+        }
+        Matcher matcher = FENCING_TOKEN_PATTERN.matcher(text);
+        if (matcher.matches() && LockName.isValid(matcher.group(1))) {
+            long token = Long.parseUnsignedLong(matcher.group(2));
+            if (token >= 0) {
+                return new FencingToken(matcher.group(1), token);
+            }
+        }
+        throw RequestRejectedException.badRequest(
+                FENCING_TOKEN
+                        + " is '"
+                        + text
+                        + "', but must be NAME=TOKEN: the lock's name, 1 to "
+                        + Key.MAX_BUCKET_LENGTH
+                        + " of A-Za-z0-9._:/-, and its fencing token, from 0 to "
+                        + Long.MAX_VALUE);
+    }
+
+    /**
+     * Rejects a token where there is no key that could remember it.
+     *
+     * @throws RequestRejectedException where there is one
+     */
+    static void rejectFencingToken(MultiMap headers) {
+        if (headers.contains(FENCING_TOKEN)) {
+            throw RequestRejectedException.badRequest(
+                    FENCING_TOKEN
+                            + " applies only to one strong key or a transaction, not to an ordinary"
+                            + " key, a listing or a snapshot");
+        }
+    }
+
+    /**
+     * Why a request was kept out.
+     *
+     * @param storedToken what has touched the key
+     */
+    static Problem fencingProblem(MultiMap headers, Key key, FencingToken storedToken) {
+        String detailPrefix =
+                FENCING_TOKEN + " is " + headers.get(FENCING_TOKEN) + ", but '" + key + "' ";
+        FencingToken requestToken = fencingToken(headers);
+        if (requestToken == null
+                || (requestToken.lock().equals(storedToken.lock())
+                        && requestToken.token() >= storedToken.token())) {
+            detailPrefix =
+                    "this id was first sent with another " + FENCING_TOKEN + ", and '" + key + "' ";
+        }
+        return requestToken == null || requestToken.lock().equals(storedToken.lock())
+                ? Problem.of(
+                                ProblemCode.FENCED,
+                                detailPrefix
+                                        + "has already seen the fencing token "
+                                        + storedToken.token())
+                        .with("token", storedToken.token())
+                : Problem.of(
+                        ProblemCode.CONFLICT,
+                        detailPrefix
+                                + "is guarded by the lock '"
+                                + storedToken.lock()
+                                + "' and accepts no other");
+    }
+
+    /** The entity tag of a version. */
+    static String entityTag(Version version) {
+        return "\"" + version + "\"";
+    }
+
+    /**
+     * Why a write changed nothing.
+     *
+     * @param headers with its condition
+     * @param currentVersion the version that is there, or null where there is no value
+     */
+    static Problem failedCondition(MultiMap headers, Key key, @Nullable Version currentVersion) {
+        String match = headers.get(IF_MATCH);
+        if (currentVersion != null && "*".equals(match)) {
+            return Problem.of(
+                    ProblemCode.CONFLICT,
+                    "If-Match is *, but a replica of '"
+                            + key
+                            + "' runs version 0.2.0, which needs an ETag; nothing was written");
+        }
+        return failedCondition(
+                match == null ? "If-None-Match is *" : "If-Match is " + match, key, currentVersion);
+    }
+
+    /** The same, with the condition in words. */
+    static Problem failedCondition(String condition, Key key, @Nullable Version currentVersion) {
+        if (currentVersion == null) {
+            return Problem.of(
+                    ProblemCode.PRECONDITION_FAILED,
+                    condition + ", but there is no value under '" + key + "'");
+        }
+        String detailSuffix =
+                ", but the value under '" + key + "' has the version " + currentVersion;
+        return Problem.of(ProblemCode.PRECONDITION_FAILED, condition + detailSuffix)
+                .with("version", currentVersion.toString());
+    }
+}

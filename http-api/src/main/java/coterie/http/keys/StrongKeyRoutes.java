@@ -1,0 +1,289 @@
+package coterie.http.keys;
+
+import coterie.http.edge.BodyReader;
+import coterie.http.edge.Expiry;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.KeyPath;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestFilter;
+import coterie.http.edge.RequestMeter;
+import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.api.Failure;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.Grant;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.strong.register.FencingToken;
+import coterie.replication.strong.register.Version;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import io.vertx.core.http.HttpHeaders;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Handles {@code /v1/strong/{bucket}} and its keys, each of which has one linearizable value. */
+public final class StrongKeyRoutes {
+
+    private final StrongKeys keys;
+    private final ClusterView cluster;
+    private final ListRoute listRoute;
+    private final RequestMeter meter;
+    private final StrongKeyAdmission admission;
+    private final Watches watches;
+    private final ContentReader contentReader;
+
+    public StrongKeyRoutes(
+            StrongKeys keys,
+            ClusterView cluster,
+            ListRoute listRoute,
+            RequestMeter meter,
+            StrongKeyAdmission admission,
+            Watches watches,
+            ContentReader contentReader) {
+        this.watches = watches;
+        this.keys = keys;
+        this.cluster = cluster;
+        this.listRoute = listRoute;
+        this.meter = meter;
+        this.admission = admission;
+        this.contentReader = contentReader;
+    }
+
+    public void get(HttpExchange exchange, RequestTarget target) {
+        Key key = KeyPath.key(target.path());
+        long waitNanos = Watches.waitNanos(target.parseAllowedParameters(Set.of(Watches.WAIT)));
+        StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
+        // The value's type is left out, so that the answer is the same where there is no value.
+        if (AcceptHeader.prefersObjectDocument(
+                HeaderValues.joinedValues(exchange, HttpHeaders.ACCEPT), "")) {
+            throw RequestRejectedException.badRequest(
+                    "Accept requests "
+                            + ObjectDocument.CONTENT_TYPE
+                            + ", but a strong key has no siblings: only its value is returned");
+        }
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
+        if (waitNanos > 0 && fencingToken != null) {
+            throw RequestRejectedException.badRequest(
+                    "wait cannot be combined with " + StrongKeyHeaders.FENCING_TOKEN);
+        }
+        if (waitNanos > 0) {
+            watch(
+                    exchange,
+                    new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
+                    waitNanos);
+            return;
+        }
+        if (fencingToken != null) {
+            // The key remembers the token, and rejects lower ones from then on.
+            RequestFilter.requireRole(exchange, Grant.Role.WRITE, key.bucket());
+        }
+        submit(
+                exchange,
+                new StrongRequest(
+                        key,
+                        StrongRequest.Read.READ,
+                        fencingToken,
+                        timeoutNanos,
+                        trace(exchange, key)),
+                null);
+    }
+
+    private void watch(HttpExchange exchange, StrongRequest read, long waitNanos) {
+        watches.<StrongOutcome>watch(
+                exchange,
+                read.key(),
+                true,
+                waitNanos,
+                (timeoutNanos, listener) -> keys.execute(read.withTimeout(timeoutNanos), listener),
+                outcome ->
+                        outcome instanceof StrongOutcome.Found found
+                                ? HeaderValues.matchesIfNoneMatch(
+                                        exchange, StrongKeyHeaders.entityTag(found.version()))
+                                : outcome instanceof StrongOutcome.Absent
+                                        && !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH),
+                outcome -> respond(exchange, read, outcome));
+    }
+
+    public void put(HttpExchange exchange, RequestTarget target) {
+        Key key = key(exchange, target);
+        Condition condition = StrongKeyHeaders.condition(exchange.headers());
+        String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        Expiry expiry = Expiry.of(exchange.headers());
+        contentReader.read(
+                exchange,
+                (content, body) -> {
+                    StrongRequest.Change change =
+                            new StrongRequest.Change(
+                                    condition,
+                                    content.expiringAt(expiry.resolve(cluster, key.bucket())),
+                                    requestId,
+                                    expiry.originalText());
+                    submit(
+                            exchange,
+                            new StrongRequest(
+                                    key, change, fencingToken, timeoutNanos, trace(exchange, key)),
+                            body);
+                });
+    }
+
+    /**
+     * Changes a value's expiry, by a compare-and-set that is retried until the request times out.
+     */
+    public void touch(HttpExchange exchange, RequestTarget target) {
+        Key key = key(exchange, target);
+        Condition condition = StrongKeyHeaders.touchCondition(exchange.headers());
+        FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
+        StrongRequest read =
+                new StrongRequest(
+                        key,
+                        StrongRequest.Read.READ,
+                        fencingToken,
+                        timeoutNanos,
+                        trace(exchange, key));
+        BiConsumer<StrongRequest, StrongOutcome> onOutcome =
+                (lastRequest, outcome) ->
+                        exchange.runOnEventLoop(() -> respond(exchange, lastRequest, outcome));
+        Expiry.requireEmptyBodyThenRun(
+                exchange,
+                () ->
+                        admission.admit(
+                                exchange,
+                                timeoutNanos,
+                                null,
+                                fencingToken,
+                                failure -> onOutcome.accept(read, failure),
+                                remainingNanos ->
+                                        new StrongKeyExpiryUpdate(
+                                                        keys,
+                                                        read,
+                                                        condition,
+                                                        expiresAt,
+                                                        System.nanoTime() + remainingNanos,
+                                                        onOutcome)
+                                                .attempt()));
+    }
+
+    public void delete(HttpExchange exchange, RequestTarget target) {
+        Key key = key(exchange, target);
+        Condition condition = StrongKeyHeaders.condition(exchange.headers());
+        String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        StrongRequest.Change change =
+                new StrongRequest.Change(condition, Tombstone.TOMBSTONE, requestId);
+        submit(
+                exchange,
+                new StrongRequest(key, change, fencingToken, timeoutNanos, trace(exchange, key)),
+                null);
+    }
+
+    public void list(HttpExchange exchange, RequestTarget target) {
+        String bucket = KeyPath.bucket(target.path());
+        StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
+        StrongKeyHeaders.rejectFencingToken(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        listRoute.list(
+                exchange, target, bucket, null, timeoutNanos, keys::listStrong, keys::rangeStrong);
+    }
+
+    private static @Nullable RequestTrace trace(HttpExchange exchange, Key key) {
+        return exchange.telemetry().startTrace(key, null, true);
+    }
+
+    private static Key key(HttpExchange exchange, RequestTarget target) {
+        Key key = KeyPath.key(target.path());
+        target.parseAllowedParameters(Set.of());
+        StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
+        return key;
+    }
+
+    private void submit(HttpExchange exchange, StrongRequest request, @Nullable BodyReader body) {
+        Consumer<StrongOutcome> onOutcome =
+                outcome -> {
+                    BodyReader.releaseIfAny(body);
+                    exchange.runOnEventLoop(() -> respond(exchange, request, outcome));
+                };
+        admission.admit(
+                exchange,
+                request.timeoutNanos(),
+                body,
+                request.fencingToken(),
+                onOutcome::accept,
+                remainingNanos -> keys.execute(request.withTimeout(remainingNanos), onOutcome));
+    }
+
+    private void respond(HttpExchange exchange, StrongRequest request, StrongOutcome outcome) {
+        if (exchange.isDone()) {
+            exchange.abandon();
+            return;
+        }
+        switch (outcome) {
+            case StrongOutcome.Found found ->
+                    respondWithValue(exchange, found.version(), found.content());
+            case StrongOutcome.Absent _ ->
+                    exchange.sendProblem(
+                            Problem.notFound("there is no value under '" + request.key() + "'")
+                                    .withAdvice(
+                                            "if it is an ordinary key, read it under /v1/kv or without --strong")
+                                    .withKey(request.key()));
+            case StrongOutcome.Changed changed -> {
+                Version version = changed.version();
+                if (version != null) {
+                    exchange.header(HttpHeaders.ETAG, StrongKeyHeaders.entityTag(version))
+                            .header(StrongKeyHeaders.VERSION, version.toString());
+                }
+                if (request.action() instanceof StrongRequest.Change change) {
+                    Expiry.addResponseHeader(exchange, change.value());
+                }
+                exchange.end(204);
+            }
+            case StrongOutcome.ConditionFailed failed ->
+                    exchange.sendProblem(
+                            StrongKeyHeaders.failedCondition(
+                                    exchange.headers(), request.key(), failed.currentVersion()));
+            case StrongOutcome.Fenced fenced ->
+                    exchange.sendProblem(
+                            StrongKeyHeaders.fencingProblem(
+                                    exchange.headers(), request.key(), fenced.highestToken()));
+            case StrongOutcome.Unresolved _ ->
+                    throw new IllegalStateException("the node returned an unresolved intent");
+            case StrongOutcome.IdInUse _ ->
+                    exchange.sendProblem(
+                            StrongKeyHeaders.idInUse(exchange.headers(), request.key()));
+            case Failure failure -> {
+                boolean isWrite = !request.isRead();
+                if (isWrite) {
+                    meter.recordWriteFailure(failure);
+                }
+                exchange.sendProblem(FailureMapper.problem(failure, isWrite));
+            }
+        }
+    }
+
+    private static void respondWithValue(HttpExchange exchange, Version version, Content content) {
+        String tag = StrongKeyHeaders.entityTag(version);
+        exchange.entityTag(tag).header(StrongKeyHeaders.VERSION, version.toString());
+        Expiry.addResponseHeader(exchange, content);
+        Problem problem = ReadResponseWriter.checkIfMatch(exchange, tag);
+        if (problem != null) {
+            exchange.sendProblem(problem.with("version", version.toString()));
+        } else if (HeaderValues.matchesIfNoneMatch(exchange, tag)) {
+            exchange.end(304);
+        } else {
+            ReadResponseWriter.endSandboxed(exchange, content);
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package coterie.http;
+
+import coterie.http.admin.RepairStatus;
+import coterie.replication.repair.AntiEntropyStatus;
+import coterie.ring.NodeId;
+import coterie.storage.HintBacklog;
+import coterie.storage.PendingRepair;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/** A node's debt as a test wants it. */
+public final class FakeRepairStatus implements RepairStatus {
+
+    public static final long NOW_MILLIS = 1_795_255_200_123L;
+
+    public volatile List<HintBacklog> hints = List.of();
+    volatile AntiEntropyStatus round = new AntiEntropyStatus(6, false, 2, 2, 3, 1);
+    public volatile RepairState repairState = new RepairState(List.of(), 0, 0);
+    public final SortedSet<PendingRepair> pendingRepairs = new TreeSet<>();
+
+    public void setHints(String target, long hints, long bytes, long ageMillis) {
+        this.hints =
+                List.of(new HintBacklog(new NodeId(target), hints, bytes, NOW_MILLIS - ageMillis));
+    }
+
+    @Override
+    public List<HintBacklog> hints() {
+        return hints;
+    }
+
+    @Override
+    public SortedSet<PendingRepair> pendingRepairs() {
+        return pendingRepairs;
+    }
+
+    @Override
+    public long wallMillis() {
+        return NOW_MILLIS;
+    }
+
+    @Override
+    public AntiEntropyStatus antiEntropy() {
+        return round;
+    }
+
+    @Override
+    public void startRound(IntConsumer listener) {
+        round = new AntiEntropyStatus(round.round() + 1, true, 0, 2, 0, 0);
+        int number = round.round();
+        Thread.ofVirtual().start(() -> listener.accept(number));
+    }
+
+    @Override
+    public long backgroundBytesPerSecond() {
+        return 1 << 20;
+    }
+
+    @Override
+    public void collectRepairState(Consumer<RepairState> listener) {
+        RepairState snapshot = repairState;
+        Thread.ofVirtual().start(() -> listener.accept(snapshot));
+    }
+}

@@ -1,0 +1,79 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.quorum.replica.Replica;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.RangeRow;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.storage.version.Siblings;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules for range reads of ordinary keys, which are those of a {@link ReadOperation} without
+ * fallbacks.
+ */
+record OrdinaryKeyRangeSource(
+        ShardContext shard, Replica replica, BucketProperties bucket, QuorumSpec quorum)
+        implements RangeSource {
+
+    @Override
+    public boolean isStrong() {
+        return false;
+    }
+
+    @Override
+    public boolean needsLease() {
+        return bucket.kind() != Quorum.Kind.SLOPPY;
+    }
+
+    @Override
+    public List<PreferenceList> preferenceLists(PartitionId partition) {
+        return List.of(shard.rings().readPreferenceList(partition, quorum.n()));
+    }
+
+    @Override
+    public RangeOutcome.@Nullable Entry resolveUnanimous(
+            Key key, RangeRow row, QuorumReceipt receipt) {
+        Siblings siblings = row.siblings();
+        // During a ring change, a read may have to write back to the other ring's replicas.
+        return siblings == null
+                        || shard.rings().writePreferenceLists(key, quorum.maxReplicaCount()).size()
+                                > 1
+                ? null
+                : entry(key, new ReadOutcome.Read(siblings, receipt));
+    }
+
+    @Override
+    public void read(
+            Key key,
+            long timeoutNanos,
+            Consumer<RangeOutcome.Entry> onEntry,
+            Consumer<Failure> onFailure) {
+        GetRequest request =
+                new GetRequest(key, null, null, quorum.count(), bucket.kind(), timeoutNanos);
+        Consumer<ReadOutcome> listener =
+                outcome -> {
+                    switch (outcome) {
+                        case ReadOutcome.Read read -> onEntry.accept(entry(key, read));
+                        case Failure failure -> onFailure.accept(failure);
+                    }
+                };
+        new ReadOperation(shard, replica, request, quorum, listener).start();
+    }
+
+    private RangeOutcome.Entry entry(Key key, ReadOutcome.Read read) {
+        return new RangeOutcome.Entry(
+                key, read.visibleToClient(bucket, shard.expiryCutoffMillis()), null);
+    }
+}

@@ -1,0 +1,229 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.RangeRequest;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.PendingCalls;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.RangePage;
+import coterie.replication.transport.message.PeerRequest.ReadRange;
+import coterie.replication.transport.message.RangeFetch;
+import coterie.replication.transport.message.RangeRow;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Target;
+import coterie.storage.KeyRange;
+import coterie.storage.Stamp;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches the first keys of a range from a quorum of replicas in one epoch, and compares their
+ * pages. The nearest replica sends values, and the others only stamps.
+ */
+final class RangeQuorumRead extends Operation<Failure>
+        implements PendingCalls.ReplyHandler<RangePage> {
+
+    /** A page may take this much longer than the point reads by which peers are timed. */
+    private static final long SCAN_ALLOWANCE_NANOS = 20_000_000;
+
+    private final RangeSource source;
+    private final KeyRange keys;
+    private final int maxRows;
+    private final int maxBytes;
+    private final Consumer<ComparedPage> onCompared;
+    private final Deque<NodeId> uncontacted;
+    private final Set<NodeId> nodesQueriedForValues = new TreeSet<>();
+
+    /** Those with values come first. Every quorum includes one of them. */
+    private final List<RangePage> pages = new ArrayList<>();
+
+    private Round round;
+    private int pendingRetries;
+
+    /** A key on any page, with its row if all pages have the same stamp for it. */
+    record Candidate(Key key, @Nullable RangeRow unanimousRow) {}
+
+    /** The keys up to the end of the shortest page, beyond which one replica has said nothing. */
+    record ComparedPage(List<Candidate> candidates, boolean hasMore, QuorumReceipt receipt) {}
+
+    RangeQuorumRead(
+            ShardContext shard,
+            RangeSource source,
+            RangeRequest page,
+            Consumer<ComparedPage> onCompared,
+            Consumer<Failure> onFailure) {
+        super(shard, page.timeoutNanos(), onFailure);
+        this.source = source;
+        this.keys = page.keyRange();
+        this.maxRows = page.limit();
+        this.maxBytes = page.maxBytes();
+        this.onCompared = onCompared;
+        this.round = Round.of(source.preferenceLists(keys.partition()), source.quorum());
+        this.uncontacted = new ArrayDeque<>(shard.rankByLatency(round.primaries()));
+    }
+
+    void start() {
+        armDeadline();
+        if (round.isJointQuorum()) {
+            queryRemaining();
+            return;
+        }
+        List<NodeId> initialTargets = new ArrayList<>();
+        while (initialTargets.size() < round.quorum().required()) {
+            initialTargets.add(uncontacted.remove());
+        }
+        schedule(
+                SCAN_ALLOWANCE_NANOS
+                        + shard().latencies().hedgeAfterNanos(initialTargets.getLast()),
+                this::queryRemaining);
+        initialTargets.forEach(node -> query(node, node.equals(initialTargets.getFirst())));
+    }
+
+    private void queryRemaining() {
+        while (!uncontacted.isEmpty()) {
+            query(uncontacted.remove(), true);
+        }
+    }
+
+    private void query(NodeId node, boolean withValues) {
+        round = round.withState(Target.primary(node), ReplicaState.PENDING);
+        if (withValues) {
+            nodesQueriedForValues.add(node);
+        }
+        if (!trySend(node, id -> request(id, withValues), this)) {
+            onFailed(node, ReplicaState.UNREACHABLE);
+        }
+    }
+
+    private ReadRange request(long id, boolean withValues) {
+        return new ReadRange(
+                id,
+                shard().epoch(),
+                new RangeFetch(
+                        keys,
+                        source.isStrong(),
+                        withValues,
+                        maxRows,
+                        maxBytes,
+                        round.maxReplicaCount(),
+                        round.quorum().required()));
+    }
+
+    @Override
+    public void onReply(NodeId from, RangePage page) {
+        if (!page.countsForQuorum()) {
+            shard().latencies().markStale(from, shard().environment().nanos());
+            onFailed(from, ReplicaState.UNVERIFIED);
+            return;
+        }
+        if (!tryReserveMemory(page.rows().stream().mapToLong(RangeRow::heapBytes).sum())) {
+            shard().recordEvent(Event.REQUEST_SHED);
+            finish(Failure.Overloaded.OVERLOADED);
+            return;
+        }
+        pages.add(nodesQueriedForValues.contains(from) ? 0 : pages.size(), page);
+        round = round.withState(from, ReplicaState.OK);
+        if (round.progress() != QuorumProgress.MET) {
+            return;
+        }
+        if (!source.needsLease() || shard().mayServeStrict()) {
+            endWithoutResult();
+            onCompared.accept(compare());
+        } else {
+            shard().recordEvent(Event.LEASE_MISSING);
+            finish(new Failure.NoLease(shard().self()));
+        }
+    }
+
+    private ComparedPage compare() {
+        Comparator<byte[]> order = KeyRange.order(keys.reverse());
+        List<Candidate> candidates = new ArrayList<>();
+        int[] cursors = new int[pages.size()];
+        while (true) {
+            RangeRow nextRow = null;
+            boolean isTruncated = false;
+            for (int i = 0; i < cursors.length; i++) {
+                List<RangeRow> rows = pages.get(i).rows();
+                if (cursors[i] == rows.size()) {
+                    isTruncated |= pages.get(i).hasMore();
+                } else if (nextRow == null
+                        || order.compare(rows.get(cursors[i]).key(), nextRow.key()) < 0) {
+                    nextRow = rows.get(cursors[i]);
+                }
+            }
+            if (nextRow == null || isTruncated) {
+                return new ComparedPage(
+                        candidates, isTruncated, round.receipt(shard().self(), shard().epoch()));
+            }
+            int matchingPages = 0;
+            for (int i = 0; i < cursors.length; i++) {
+                List<RangeRow> rows = pages.get(i).rows();
+                if (cursors[i] < rows.size()
+                        && Arrays.equals(rows.get(cursors[i]).key(), nextRow.key())) {
+                    Stamp stamp = rows.get(cursors[i]++).stamp();
+                    matchingPages += stamp != null && stamp.equals(nextRow.stamp()) ? 1 : 0;
+                }
+            }
+            candidates.add(
+                    new Candidate(
+                            Key.of(keys.bucket(), nextRow.key()),
+                            matchingPages == cursors.length ? nextRow : null));
+        }
+    }
+
+    @Override
+    public void onRejected(NodeId from, PeerReply.Refused rejection) {
+        boolean _ = shard().fetchRingIfNewer(from, rejection);
+        switch (rejection.reason()) {
+            case OVERLOADED, NOT_READY, OTHER_EPOCH -> {
+                pendingRetries++;
+                schedule(
+                        OVERLOAD_PAUSE_NANOS,
+                        () -> {
+                            pendingRetries--;
+                            query(from, true);
+                        });
+            }
+            case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED -> {}
+        }
+        onFailed(from, rejection.reason().toReplicaState());
+    }
+
+    @Override
+    public void onFailed(NodeId to, ReplicaState state) {
+        round = round.withState(to, state);
+        if (pendingRetries == 0 && round.progress() == QuorumProgress.IMPOSSIBLE) {
+            finish(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
+        } else if (!uncontacted.isEmpty()) {
+            query(uncontacted.remove(), true);
+        }
+    }
+
+    /** Starts again, because a former replica may have dropped the partition. */
+    @Override
+    protected void onRingChanged() {
+        shard().recordEvent(Event.REPLANNED);
+        endWithoutResult();
+        RangeRequest retry = new RangeRequest(keys, maxRows, maxBytes, null, remainingNanos());
+        new RangeQuorumRead(shard(), source, retry, onCompared, listener()).start();
+    }
+
+    @Override
+    protected void onDeadline() {
+        shard().recordEvent(Event.REQUEST_TIMED_OUT);
+        finish(round.markPendingTimedOut().quorumNotMet(Failure.Outcome.NOTHING_DONE));
+    }
+}

@@ -1,0 +1,215 @@
+package coterie.replication.quorum.replica;
+
+import coterie.replication.repair.hint.DroppedHintRepair;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.StoredRecord;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+
+/**
+ * Tracks whether this shard still has every write that it received, and so whether its replies
+ * count for strict reads. After its disk was lost or restored from a copy, a shard is incomplete
+ * until it has been compared with the replicas that may have those writes. The same applies to a
+ * corrupt record.
+ *
+ * <p>A replica that has lost a write must not be the only intersection of a read quorum with that
+ * write's quorum. The shard must therefore be compared with all other nodes among the first N, or
+ * the bucket's n if that is larger.
+ *
+ * <p>A write may have used a larger N' than the read's N. Suppose that comparisons with k peers
+ * among the first N' are pending. A lost write with that N' was then acknowledged by at most this
+ * shard and those peers, so W' ≤ k + 1. A read of R among N is guaranteed to see it only if R + W'
+ * > N'. For peers beyond the first N, it is therefore enough that R + k + 1 ≤ N' for every N' that
+ * includes one of them.
+ *
+ * <p>The same slack is not used among the first N. It holds only if the peers already compared have
+ * not lost the write themselves, and it is not rare for a record to be corrupted on one node just
+ * as another loses its disk.
+ *
+ * <p>An empty data directory does not prove that a node starts for the first time. Suppose that S
+ * and Z acknowledge a write with W = 2 before A, the third initial member, has ever started. Then Z
+ * goes down, S loses its disk, and A starts. S and A see two empty directories and an absent third
+ * node, as in a new cluster. If they considered themselves complete, a read with R = 2 would miss
+ * the write. Other nodes' records of S do not help, because only Z has met it. Nor does a majority
+ * of the members, because the write's quorum may consist of S and nodes outside that majority.
+ */
+public final class DataLossTracker {
+
+    private final ShardContext shard;
+    private final DroppedHintRepair droppedHintRepair;
+    private final Set<Key> recoveringKeys = new TreeSet<>();
+    private final Set<PartitionId> partitionsToReschedule = new TreeSet<>();
+
+    /**
+     * @param droppedHintRepair told of partitions of which a record is damaged
+     */
+    public DataLossTracker(ShardContext shard, DroppedHintRepair droppedHintRepair) {
+        this.shard = shard;
+        this.droppedHintRepair = droppedHintRepair;
+    }
+
+    /**
+     * Whether what this node says of the key counts towards a strict read of R among the first N,
+     * as far as its disk as a whole is concerned.
+     */
+    boolean countsForStrictRead(Key key, int n, int r) {
+        return countsForStrictRead(shard.rings().partitionOf(key), key.bucket(), n, r);
+    }
+
+    /** The same of all keys that a bucket has in a partition. */
+    public boolean countsForStrictRead(PartitionId partition, String bucket, int n, int r) {
+        if (!shard.isRollbackCheckDone()) {
+            return false;
+        }
+        SortedMap<PendingRepair, Long> pendingRepairs = shard.engine().pendingRepairs();
+        boolean mayHaveLostData = shard.engine().mayHaveLostData();
+        if (pendingRepairs.isEmpty() && !mayHaveLostData && partitionsToReschedule.isEmpty()) {
+            return true;
+        }
+        List<NodeId> replicas = shard.placement().readReplicas(partition);
+        int effectiveN = Math.max(n, shard.rings().bucketProperties(bucket).n());
+        if (partitionsToReschedule.contains(partition)
+                || hasPendingRepairWithNonReplica(pendingRepairs, partition, replicas)) {
+            return false;
+        }
+        int uncomparedPeers = 0;
+        for (int position = 0; position < replicas.size(); position++) {
+            NodeId peer = replicas.get(position);
+            boolean isUncompared =
+                    !peer.equals(shard.self())
+                            && (mayHaveLostData
+                                    || pendingRepairs.containsKey(
+                                            new PendingRepair(
+                                                    partition,
+                                                    peer,
+                                                    PendingRepair.Reason.POSSIBLE_DATA_LOSS)));
+            if (isUncompared) {
+                uncomparedPeers++;
+                if (position < effectiveN || r + uncomparedPeers + 1 > position + 1) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Whether a comparison is owed with a node that is no replica of the partition now. */
+    private static boolean hasPendingRepairWithNonReplica(
+            SortedMap<PendingRepair, Long> pendingRepairs,
+            PartitionId partition,
+            List<NodeId> replicas) {
+        return pendingRepairs.keySet().stream()
+                .anyMatch(repair ->
+                        repair.partition().equals(partition)
+                                && repair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
+                                && !replicas.contains(repair.peer()));
+    }
+
+    /**
+     * The process begins, or the shard goes by another epoch. Where something is owed, it is owed
+     * with all replicas of now: those with whom it was owed may have handed what they held to
+     * others, with whom this shard was compared before that.
+     */
+    public void onRingChanged() {
+        partitionsToReschedule.clear();
+        for (PendingRepair pendingRepair : shard.engine().pendingRepairs().keySet()) {
+            if (pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS) {
+                partitionsToReschedule.add(pendingRepair.partition());
+            }
+        }
+        reschedulePendingRepairs();
+    }
+
+    /**
+     * Notes what is owed with the replicas of now: again, if the disk failed to take it, and where
+     * a note of before came to the disk after the ring had changed.
+     */
+    public void reschedulePendingRepairs() {
+        for (PendingRepair pendingRepair : shard.engine().pendingRepairs().keySet()) {
+            if (pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
+                    && !shard.placement()
+                            .isReplica(pendingRepair.partition(), pendingRepair.peer())) {
+                partitionsToReschedule.add(pendingRepair.partition());
+            }
+        }
+        for (PartitionId partition : List.copyOf(partitionsToReschedule)) {
+            recordPendingRepairs(partition, shard.epoch(), new ArrayDeque<>(peers(partition)));
+        }
+    }
+
+    private List<NodeId> peers(PartitionId partition) {
+        List<NodeId> readReplicas = shard.placement().readReplicas(partition);
+        List<NodeId> extraWriteReplicas = shard.placement().extraWriteReplicas(partition);
+        List<NodeId> replicas =
+                readReplicas.contains(shard.self()) ? readReplicas : extraWriteReplicas;
+        return replicas.contains(shard.self())
+                ? replicas.stream().filter(node -> !node.equals(shard.self())).toList()
+                : List.of();
+    }
+
+    private void recordPendingRepairs(PartitionId partition, Epoch epoch, Deque<NodeId> peers) {
+        NodeId peer = peers.poll();
+        if (!epoch.equals(shard.epoch())) {
+            return;
+        }
+        if (peer == null) {
+            partitionsToReschedule.remove(partition);
+            clearObsoleteRepairs(partition);
+        } else {
+            PendingRepair pendingRepair =
+                    new PendingRepair(partition, peer, PendingRepair.Reason.POSSIBLE_DATA_LOSS);
+            shard.engine()
+                    .updatePendingRepairs(
+                            new PendingRepairChange.MarkPending(pendingRepair),
+                            () -> recordPendingRepairs(partition, epoch, peers));
+        }
+    }
+
+    /** With whoever is no replica any more, or all where this node itself is none. */
+    private void clearObsoleteRepairs(PartitionId partition) {
+        boolean isLocalReplica = shard.placement().isReplica(partition, shard.self());
+        shard.engine()
+                .pendingRepairs()
+                .forEach((pendingRepair, commit) -> {
+                    if (pendingRepair.partition().equals(partition)
+                            && pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
+                            && !(isLocalReplica
+                                    && shard.placement()
+                                            .isReplica(partition, pendingRepair.peer()))) {
+                        shard.engine()
+                                .updatePendingRepairs(
+                                        new PendingRepairChange.MarkRepaired(pendingRepair, commit),
+                                        () -> {});
+                    }
+                });
+    }
+
+    /**
+     * Begins to make this node's own record of the key trustworthy again, unless that is in
+     * progress.
+     */
+    public void recoverRecord(Key key) {
+        if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {
+            droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
+            List<NodeId> peers =
+                    shard
+                            .rings()
+                            .readPreferenceList(key, StoredRecord.MAX_REPLICA_COUNT)
+                            .primaries()
+                            .stream()
+                            .filter(node -> !node.equals(shard.self()))
+                            .toList();
+            new RecordRecovery(shard, key, peers, () -> recoveringKeys.remove(key)).start();
+        }
+    }
+}

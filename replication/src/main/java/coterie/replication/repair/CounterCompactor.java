@@ -1,0 +1,205 @@
+package coterie.replication.repair;
+
+import coterie.replication.shard.Event;
+import coterie.replication.shard.JobQueue;
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.PartitionScanner;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.RepairRequest.Phase;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.Change;
+import coterie.storage.FoldCounters;
+import coterie.storage.FoldScan;
+import coterie.storage.UpdateListener;
+import coterie.storage.UpdateOutcome;
+import coterie.storage.map.CounterSubtotalVersion;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * Keeps counters small, by the rules of {@link CounterFolding} and the proof that also purges
+ * tombstones. Only a partition's first primary folds, because two folds could share a total.
+ */
+final class CounterCompactor {
+
+    private static final long BYTES_PER_TOTAL = 64;
+
+    private final ShardContext shard;
+    private final BiPredicate<PartitionId, Long> isCoveredByPurgeProof;
+    private final JobQueue<PartitionId, Boolean> jobs;
+
+    /**
+     * @param isCoveredByPurgeProof whether the {@link PurgeProof} of a partition covers a commit
+     */
+    CounterCompactor(ShardContext shard, BiPredicate<PartitionId, Long> isCoveredByPurgeProof) {
+        this.shard = shard;
+        this.isCoveredByPurgeProof = isCoveredByPurgeProof;
+        this.jobs = new JobQueue<>(shard.environment(), 1, this::foldPartition, (_, _) -> {});
+    }
+
+    /** Proposes to fold each map of the partition that has too many totals. */
+    void schedule(PartitionId partition) {
+        jobs.add(partition);
+    }
+
+    private void foldPartition(PartitionId partition, Consumer<Boolean> onDone) {
+        Epoch epoch = shard.epoch();
+        new PartitionScanner<FoldScan.Entry>(
+                        shard,
+                        after -> new FoldScan(partition, after, false),
+                        () -> epoch.equals(shard.epoch()))
+                .run(
+                        (page, next) -> propose(partition, epoch, page.entries().iterator(), next),
+                        () -> onDone.accept(true));
+    }
+
+    private void propose(
+            PartitionId partition,
+            Epoch epoch,
+            Iterator<FoldScan.Entry> maps,
+            LongConsumer nextPage) {
+        while (maps.hasNext() && epoch.equals(shard.epoch())) {
+            FoldScan.Entry map = maps.next();
+            if (isCoveredByPurgeProof.test(partition, map.commit())) {
+                long pauseNanos =
+                        shard.budget().spendOnWrite(map.totals().size() * BYTES_PER_TOTAL);
+                Runnable next = () -> propose(partition, epoch, maps, nextPage);
+                new FoldProposal(
+                                partition,
+                                map,
+                                () -> shard.environment().schedule(pauseNanos, next))
+                        .start();
+                return;
+            }
+        }
+        nextPage.accept(0);
+    }
+
+    /** Responds to the first primary. */
+    void serve(RepairRequest.FoldTotals request, Consumer<PeerReply> listener) {
+        Consumer<List<CounterSubtotalVersion>> replyWithTotals =
+                totals ->
+                        listener.accept(
+                                new RepairReply.Totals(request.id(), shard.epoch(), totals));
+        if (request.phase() == Phase.DROP) {
+            shard.engine()
+                    .update(
+                            request.key(),
+                            newFoldUpdate(List.of()),
+                            _ -> replyWithTotals.accept(List.of()));
+            return;
+        }
+        shard.engine()
+                .scan(
+                        new FoldScan(request.partition(), request.key(), true),
+                        page -> {
+                            if (page != null && page.entries().isEmpty()) {
+                                replyWithTotals.accept(List.of());
+                            } else if (page != null
+                                    && isCoveredByPurgeProof.test(
+                                            request.partition(),
+                                            page.entries().getFirst().commit())) {
+                                replyWithTotals.accept(page.entries().getFirst().totals());
+                            } else {
+                                listener.accept(
+                                        new PeerReply.Refused(
+                                                request.id(),
+                                                shard.epoch(),
+                                                PeerReply.Reason.NOT_READY));
+                            }
+                        });
+    }
+
+    private FoldCounters newFoldUpdate(List<CounterSubtotalVersion> commonTotals) {
+        return new FoldCounters(commonTotals, shard.clusterClock().trustedMillisOrRequestGrant());
+    }
+
+    /**
+     * Asks the other replicas of one map, folds here what all have named, and has them list their
+     * totals again. The fold spreads with the next write or repair.
+     */
+    private final class FoldProposal extends Operation<Void> implements UpdateListener {
+
+        private final PartitionId partition;
+        private final Key key;
+        private final List<NodeId> peers;
+        private final Set<CounterSubtotalVersion> commonTotals;
+        private int pendingReplies;
+        private volatile boolean isOutdated;
+
+        FoldProposal(PartitionId partition, FoldScan.Entry map, Runnable onDone) {
+            super(shard, PurgeOperation.TIMEOUT_NANOS, _ -> onDone.run());
+            List<NodeId> replicas = shard.placement().readReplicas(partition);
+            this.partition = partition;
+            this.key = map.key();
+            this.peers = replicas.subList(1, Math.min(map.replicaCount(), replicas.size()));
+            this.commonTotals = new LinkedHashSet<>(map.totals());
+        }
+
+        void start() {
+            armDeadline();
+            sendToPeers(
+                    Phase.AGREE,
+                    () ->
+                            shard.engine()
+                                    .update(key, newFoldUpdate(List.copyOf(commonTotals)), this));
+        }
+
+        private void sendToPeers(Phase phase, Runnable onDone) {
+            pendingReplies = peers.size();
+            if (peers.isEmpty()) {
+                onDone.run();
+            }
+            for (NodeId peer : peers) {
+                call(
+                        peer,
+                        id ->
+                                new RepairRequest.FoldTotals(
+                                        id, shard.epoch(), partition, phase, key),
+                        reply -> {
+                            commonTotals.retainAll(new HashSet<>(reply.totals()));
+                            if (--pendingReplies == 0) {
+                                onDone.run();
+                            }
+                        },
+                        _ -> finish(null));
+            }
+        }
+
+        @Override
+        public boolean isCallerWaiting() {
+            return !isOutdated && remainingNanos() > 0;
+        }
+
+        @Override
+        public void onCompleted(UpdateOutcome outcome) {
+            if (outcome instanceof UpdateOutcome.Durable(Change.Store _)) {
+                shard.recordEvent(Event.COUNTER_TOTALS_FOLDED);
+            }
+            sendToPeers(Phase.DROP, () -> finish(null));
+        }
+
+        @Override
+        protected void onRingChanged() {
+            isOutdated = true;
+            finish(null);
+        }
+
+        @Override
+        protected void onDeadline() {
+            finish(null);
+        }
+    }
+}

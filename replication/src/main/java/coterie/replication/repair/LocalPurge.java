@@ -1,0 +1,110 @@
+package coterie.replication.repair;
+
+import coterie.replication.quorum.replica.PrunedContextEntries;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.storage.Change;
+import coterie.storage.Purge;
+import coterie.storage.RecordLookup;
+import coterie.storage.UpdateOutcome;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes from local storage the tombstones and context entries that this node has proven safe to
+ * purge.
+ */
+final class LocalPurge {
+
+    private final ShardContext shard;
+    private final PrunedContextEntries prunedEntries;
+    private final List<Purge> requested;
+    private final Consumer<BitSet> listener;
+    private final BitSet dropped = new BitSet();
+    private int outstanding;
+
+    /**
+     * @param listener hears at the end which are here no more
+     */
+    LocalPurge(
+            ShardContext shard,
+            PrunedContextEntries prunedEntries,
+            List<Purge> requested,
+            Consumer<BitSet> listener) {
+        this.shard = shard;
+        this.prunedEntries = prunedEntries;
+        this.requested = requested;
+        this.listener = listener;
+        this.outstanding = requested.size();
+    }
+
+    /**
+     * @param approvedPurges for each place what of it may go, or null
+     */
+    void start(List<@Nullable Purge> approvedPurges) {
+        if (requested.isEmpty()) {
+            listener.accept(dropped);
+        }
+        for (int i = 0; i < requested.size(); i++) {
+            int index = i;
+            Consumer<Boolean> onResult =
+                    isDropped -> {
+                        dropped.set(index, isDropped);
+                        if (--outstanding == 0) {
+                            listener.accept(dropped);
+                        }
+                    };
+            Purge proven = approvedPurges.get(index);
+            if (proven != null) {
+                applyPurge(proven, onResult);
+            } else {
+                checkAlreadyDropped(requested.get(index), onResult);
+            }
+        }
+    }
+
+    private void applyPurge(Purge purge, Consumer<Boolean> onResult) {
+        Key key = purge.expected().key();
+        shard.engine()
+                .update(
+                        key,
+                        purge,
+                        outcome -> {
+                            Change change =
+                                    outcome instanceof UpdateOutcome.Durable durable
+                                            ? durable.change()
+                                            : Change.VersionMismatch.VERSION_MISMATCH;
+                            if (change instanceof Change.Store) {
+                                prunedEntries.add(key, purge.prunableEntries());
+                                shard.recordEvent(Event.CONTEXT_PRUNED);
+                            } else if (change instanceof Change.Remove) {
+                                shard.recordEvent(Event.TOMBSTONE_PURGED);
+                            }
+                            onResult.accept(!(change instanceof Change.VersionMismatch));
+                        });
+    }
+
+    /** What was dropped when it was first told to needs no proof. */
+    private void checkAlreadyDropped(Purge purge, Consumer<Boolean> onResult) {
+        shard.engine()
+                .read(
+                        purge.expected().key(),
+                        lookup -> {
+                            boolean isDropped =
+                                    purge.isContextPruning()
+                                            ? lookup.verified()
+                                                    && lookup.siblings()
+                                                            .prunableEntries()
+                                                            .commonEntries(purge.prunableEntries())
+                                                            .isEmpty()
+                                            : lookup instanceof RecordLookup.Missing;
+                            if (!isDropped) {
+                                shard.recordEvent(Event.PURGE_REJECTED);
+                            }
+                            onResult.accept(isDropped);
+                        });
+    }
+}

@@ -1,0 +1,139 @@
+package coterie.replication.repair;
+
+import coterie.replication.shard.Event;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.PartitionId;
+import coterie.storage.merkle.LeafSpan;
+import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.TreeShape;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Recomputes leaves of this shard's Merkle trees from the stored records: whole partitions after a
+ * start without a checkpoint or to split their leaves, and single leaves that do not match their
+ * records.
+ *
+ * <p>It rebuilds one partition at a time, in steps of at most {@value Rehash#MAX_RECORDS} records
+ * and within the background budget. The store stays available, but the partition's trees are
+ * untrusted until they are rebuilt.
+ */
+public final class TreeRebuilder {
+
+    /** After which a step is tried again for which the engine had too much to do. */
+    static final long RETRY_NANOS = 1_000_000_000L;
+
+    private final ShardContext shard;
+    private final TreeShape shape;
+    private final Map<PartitionId, List<Runnable>> callbacksByQueuedPartition =
+            new LinkedHashMap<>();
+    private boolean running;
+
+    public TreeRebuilder(ShardContext shard) {
+        this.shard = shard;
+        this.shape = new TreeShape(shard.rings().readRing().partitioner());
+    }
+
+    /** The base shape of all trees of the cluster. */
+    TreeShape shape() {
+        return shape;
+    }
+
+    /** Rebuilds whatever is not trusted in the partition, in its turn, and then runs the task. */
+    void rebuildPartition(PartitionId partition, Runnable onDone) {
+        callbacksByQueuedPartition.computeIfAbsent(partition, _ -> new ArrayList<>()).add(onDone);
+        startIfIdle();
+    }
+
+    /** The same, for nobody who waits: however often it is asked, nothing piles up. */
+    void rebuildPartition(PartitionId partition) {
+        callbacksByQueuedPartition.computeIfAbsent(partition, _ -> new ArrayList<>());
+        startIfIdle();
+    }
+
+    private void startIfIdle() {
+        if (!running) {
+            running = true;
+            rebuildNext();
+        }
+    }
+
+    private void rebuildNext() {
+        var first = callbacksByQueuedPartition.entrySet().stream().findFirst();
+        if (first.isEmpty()) {
+            running = false;
+            return;
+        }
+        PartitionId partition = first.get().getKey();
+        startPass(
+                partition,
+                shape.allLeaves(),
+                false,
+                () -> {
+                    shard.recordEvent(Event.TREE_REBUILT);
+                    List<Runnable> tasks = callbacksByQueuedPartition.remove(partition);
+                    rebuildNext();
+                    if (tasks != null) {
+                        tasks.forEach(Runnable::run);
+                    }
+                });
+    }
+
+    /**
+     * Computes the leaves again, trusted or not, at once, and then runs the task.
+     *
+     * @throws IllegalArgumentException where there are no such leaves
+     */
+    void rehashLeaves(PartitionId partition, LeafSpan leaves, Runnable onDone) {
+        shard.recordEvent(Event.LEAVES_REHASHED);
+        startPass(partition, leaves, true, onDone);
+    }
+
+    private void startPass(
+            PartitionId partition, LeafSpan leaves, boolean fromScratch, Runnable onDone) {
+        new Pass(partition, leaves, onDone).step(fromScratch);
+    }
+
+    /** One incremental pass over a range of leaves. */
+    private final class Pass {
+        private final PartitionId partition;
+        private final LeafSpan leaves;
+        private final Runnable onDone;
+
+        Pass(PartitionId partition, LeafSpan leaves, Runnable onDone) {
+            this.partition = partition;
+            this.leaves = leaves;
+            this.onDone = onDone;
+        }
+
+        void step(boolean fromScratch) {
+            shard.engine()
+                    .rehash(
+                            new Rehash(
+                                    partition,
+                                    leaves,
+                                    fromScratch,
+                                    Rehash.MAX_RECORDS,
+                                    Rehash.MAX_BYTES),
+                            result -> {
+                                if (result == null) {
+                                    shard.environment()
+                                            .schedule(RETRY_NANOS, () -> step(fromScratch));
+                                } else {
+                                    onStepCompleted(result);
+                                }
+                            });
+        }
+
+        private void onStepCompleted(Rehash.StepResult result) {
+            long waitNanos = shard.budget().spend(result.bytes());
+            if (result.untrustedLeafCount() == 0) {
+                onDone.run();
+            } else {
+                shard.environment().schedule(waitNanos, () -> step(false));
+            }
+        }
+    }
+}

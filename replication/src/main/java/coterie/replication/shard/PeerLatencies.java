@@ -1,0 +1,174 @@
+package coterie.replication.shard;
+
+import coterie.ring.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * Tracks each peer's recent response times as one shard sees them, and which peers have fallen
+ * silent.
+ *
+ * <p>The mean ranks the peers. The 95th percentile sets the delay before a read is hedged (Dean and
+ * Barroso, "The Tail at Scale", CACM 2013). The percentile is estimated in constant space, with
+ * proportional steps: one step up for a slower reply, and a nineteenth of a step down for a faster
+ * one (Ma, Muthukrishnan and Sandler, "Frugal Streaming", 2014).
+ *
+ * <p>A connection to a stalled node stays open for seconds. Its overdue replies reveal the stall
+ * much earlier.
+ */
+public final class PeerLatencies {
+
+    /** The least and the most time to wait before a read is hedged. */
+    static final long MIN_HEDGE_NANOS = 1_000_000;
+
+    static final long MAX_HEDGE_NANOS = 500_000_000;
+
+    /** So long may a peer owe its answers until it counts as out of reach. */
+    public static final long UNRESPONSIVE_AFTER_NANOS = 500_000_000L;
+
+    /** The share of a request's time after which its timeout ends anyway. */
+    private static final int FALLBACK_DELAY_DIVISOR = 3;
+
+    /**
+     * Whoever has owed one for longer, and is still connected, is there: the answer was lost. By
+     * then the transport has given up a connection on which nothing is heard.
+     */
+    static final long REPLY_LOST_AFTER_NANOS = 6_000_000_000L;
+
+    /** For so long a peer is asked last that was found to be behind. */
+    private static final long STALE_PENALTY_NANOS = 1_000_000_000L;
+
+    private static final long INITIAL_ESTIMATE_NANOS = 10_000_000;
+    private static final double MEAN_SMOOTHING = 0.1;
+    private static final double PERCENTILE_STEP = 0.05;
+    private static final double UP_TO_DOWN_STEP_RATIO = 19;
+
+    private final Map<NodeId, PeerStats> peers = new TreeMap<>();
+
+    private static final class PeerStats {
+        private double meanNanos = INITIAL_ESTIMATE_NANOS;
+        private double p95Nanos = INITIAL_ESTIMATE_NANOS;
+        private boolean hasReplied;
+        private long lastReplyNanos;
+        private boolean isReplyPending;
+        private long pendingSinceNanos;
+        private boolean wasStale;
+        private long staleAtNanos;
+
+        long replyWaitNanos(long now) {
+            long waitNanos = isReplyPending ? now - pendingSinceNanos : 0;
+            return waitNanos > REPLY_LOST_AFTER_NANOS ? 0 : waitNanos;
+        }
+    }
+
+    /** How long a request of so much time waits for a silent node until it asks another one. */
+    public static long fallbackDelayNanos(long timeoutNanos) {
+        return Math.min(UNRESPONSIVE_AFTER_NANOS, timeoutNanos / FALLBACK_DELAY_DIVISOR);
+    }
+
+    /** The peer was asked something to which it owes an answer at once. */
+    void onRequestSent(NodeId peer, long now) {
+        PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
+        if (!stats.isReplyPending || now - stats.pendingSinceNanos > REPLY_LOST_AFTER_NANOS) {
+            stats.isReplyPending = true;
+            stats.pendingSinceNanos = now;
+        }
+    }
+
+    /** The peer has answered something, be it late. */
+    void onReply(NodeId peer, long now) {
+        PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
+        stats.hasReplied = true;
+        stats.lastReplyNanos = now;
+        stats.isReplyPending = false;
+    }
+
+    /**
+     * The peer has forgotten writes or missed them: its reply did not count, or it took a hint. Its
+     * next replies will hardly do, and each would cost a read one more round trip and a repair.
+     */
+    public void markStale(NodeId peer, long now) {
+        PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
+        stats.wasStale = true;
+        stats.staleAtNanos = now;
+    }
+
+    /** The connection broke: what the peer was asked it will not answer any more. */
+    void onDisconnected(NodeId peer) {
+        PeerStats stats = peers.get(peer);
+        if (stats != null) {
+            stats.hasReplied = false;
+            stats.isReplyPending = false;
+        }
+    }
+
+    /** Whether the peer has shown within its usual latency that it is there. */
+    public boolean hasRepliedRecently(NodeId peer, long now) {
+        PeerStats stats = peers.get(peer);
+        return stats != null && stats.hasReplied && now - stats.lastReplyNanos <= stats.p95Nanos;
+    }
+
+    /** Whether the peer has owed every answer for so long that others are to be asked. */
+    boolean isUnresponsive(NodeId peer, long now) {
+        PeerStats stats = peers.get(peer);
+        return stats != null && stats.replyWaitNanos(now) >= UNRESPONSIVE_AFTER_NANOS;
+    }
+
+    void recordLatency(NodeId peer, long nanos) {
+        PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
+        stats.meanNanos += MEAN_SMOOTHING * (nanos - stats.meanNanos);
+        double step = PERCENTILE_STEP * stats.p95Nanos;
+        stats.p95Nanos += nanos > stats.p95Nanos ? step : -step / UP_TO_DOWN_STEP_RATIO;
+        stats.p95Nanos = Math.clamp(stats.p95Nanos, MIN_HEDGE_NANOS, MAX_HEDGE_NANOS);
+    }
+
+    /** The recent mean in nanoseconds; a guess for a peer that has not answered yet. */
+    double meanNanos(NodeId peer) {
+        PeerStats stats = peers.get(peer);
+        return stats == null ? INITIAL_ESTIMATE_NANOS : stats.meanNanos;
+    }
+
+    /**
+     * The nodes in the order in which a request asks them: this one, then those in reach, the
+     * quickest first. Whoever owes an answer for longer than usual is as slow as that, and one that
+     * is behind as slow as a peer in reach can be.
+     */
+    List<NodeId> rankByLatency(
+            List<NodeId> nodes, NodeId self, Predicate<NodeId> isReachable, long now) {
+        List<NodeId> order = new ArrayList<>(nodes);
+        order.sort((first, second) -> {
+            int byReachability = Boolean.compare(isReachable.test(second), isReachable.test(first));
+            return byReachability != 0
+                    ? byReachability
+                    : Double.compare(
+                            expectedNanos(first, self, now), expectedNanos(second, self, now));
+        });
+        return order;
+    }
+
+    private double expectedNanos(NodeId target, NodeId self, long now) {
+        if (target.equals(self)) {
+            return 0;
+        }
+        PeerStats stats = peers.get(target);
+        if (stats == null) {
+            return INITIAL_ESTIMATE_NANOS;
+        }
+        if (stats.wasStale && now - stats.staleAtNanos < STALE_PENALTY_NANOS) {
+            return UNRESPONSIVE_AFTER_NANOS;
+        }
+        long waitNanos = stats.replyWaitNanos(now);
+        return waitNanos > stats.p95Nanos
+                ? Math.max((double) waitNanos, stats.meanNanos)
+                : stats.meanNanos;
+    }
+
+    /** How long to wait for the peer before another one is asked as well. */
+    public long hedgeAfterNanos(NodeId peer) {
+        PeerStats stats = peers.get(peer);
+        return stats == null ? INITIAL_ESTIMATE_NANOS : (long) stats.p95Nanos;
+    }
+}

@@ -1,0 +1,126 @@
+package coterie.replication.strong;
+
+import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
+import coterie.replication.strong.register.Register;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.Reason;
+import coterie.replication.transport.message.RegisterReply;
+import coterie.replication.transport.message.RegisterReply.Registers.RegisterCopy;
+import coterie.replication.transport.message.RegisterRequest;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.Page;
+import coterie.storage.RegisterRowScan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Serves other replicas' requests to fetch or compare a partition's registers, page by page. */
+record RegisterPageServer(
+        ShardContext shard, StrongPartitions partitions, MaintenanceListener maintenance) {
+
+    /** Sends its registers to one who has to learn, if they are all there is to know. */
+    void fetch(RegisterRequest.Fetch request, Consumer<PeerReply> listener) {
+        PeerReply rejection =
+                rejectionIfNotReady(request, request.partition(), request.isSalvaging());
+        if (rejection != null) {
+            listener.accept(rejection);
+            return;
+        }
+        RegisterRowScan scan =
+                new RegisterRowScan(
+                        request.partition(),
+                        request.after(),
+                        RegisterRequest.MAX_REGISTERS,
+                        RegisterRequest.MAX_PAGE_BYTES);
+        PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));
+        shard.engine().scan(scan, page -> listener.accept(buildFetchReply(request, state, page)));
+    }
+
+    private @Nullable PeerReply rejectionIfNotReady(
+            RegisterRequest<?> request, PartitionId partition, boolean isSalvaging) {
+        PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
+        if (rejection != null) {
+            return rejection;
+        }
+        PartitionState state = partitions.state(partition);
+        if (state == null || state.role() != ReplicaRole.CURRENT) {
+            return reject(request, Reason.NOT_READY);
+        }
+        return state.isComplete() || isSalvaging ? null : reject(request, Reason.STORAGE_FAILED);
+    }
+
+    private PeerReply reject(RegisterRequest<?> request, Reason reason) {
+        return new PeerReply.Refused(request.id(), shard.epoch(), reason);
+    }
+
+    private PeerReply buildFetchReply(
+            RegisterRequest.Fetch request,
+            PartitionState state,
+            @Nullable Page<RegisterRowScan.Entry, Key> page) {
+        PeerReply rejection =
+                rejectionIfNotReady(request, request.partition(), request.isSalvaging());
+        if (rejection != null || page == null) {
+            return rejection != null ? rejection : reject(request, Reason.OVERLOADED);
+        }
+        List<RegisterCopy> registers = new ArrayList<>();
+        boolean isCorrupt = false;
+        for (RegisterRowScan.Entry entry : page.entries()) {
+            StoredRegister stored = StoredRegister.decodeIfIntact(entry.row(), state);
+            if (stored == null) {
+                isCorrupt = true;
+                maintenance.scheduleRepair(entry.key());
+            } else if (stored.isCurrentIn(state) || !state.isComplete()) {
+                // What a directory held that was put back is the best that is left to salvage.
+                Register register = stored.register();
+                registers.add(
+                        new RegisterCopy(
+                                entry.key(),
+                                new AcceptorRequest.Copy(register.ballot(), register.state())));
+            }
+        }
+        return isCorrupt && !request.isSalvaging()
+                ? reject(request, Reason.STORAGE_FAILED)
+                : new RegisterReply.Registers(
+                        request.id(), request.epoch(), registers, page.resumeAfter());
+    }
+
+    /** Says of which keys it holds less than the sender. */
+    void compare(RegisterRequest.Compare request, Consumer<PeerReply> listener) {
+        PeerReply rejection = rejectionIfNotReady(request, request.partition(), false);
+        if (rejection != null || request.ballots().isEmpty()) {
+            listener.accept(rejection != null ? rejection : reject(request, Reason.MISDIRECTED));
+            return;
+        }
+        PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));
+        List<Key> staleKeys = new ArrayList<>();
+        int[] pendingReads = {request.ballots().size()};
+        for (Map.Entry<Key, Ballot> senderEntry : request.ballots().entrySet()) {
+            shard.engine()
+                    .readRegister(
+                            senderEntry.getKey(),
+                            (_, keyRow) -> {
+                                StoredRegister stored = StoredRegister.decode(keyRow);
+                                if (stored == null
+                                        || !stored.isCurrentIn(state)
+                                        || senderEntry
+                                                .getValue()
+                                                .isAbove(stored.register().ballot())) {
+                                    staleKeys.add(senderEntry.getKey());
+                                }
+                                if (--pendingReads[0] == 0) {
+                                    listener.accept(
+                                            new RegisterReply.StaleKeys(
+                                                    request.id(), request.epoch(), staleKeys));
+                                }
+                            });
+        }
+    }
+}

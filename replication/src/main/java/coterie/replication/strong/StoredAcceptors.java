@@ -1,0 +1,100 @@
+package coterie.replication.strong;
+
+import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.Acceptor;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
+import coterie.replication.strong.register.Register;
+import coterie.ring.Key;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRows;
+import coterie.storage.version.Value;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the acceptor rules to a partition's stored cells. It is immutable, because the storage
+ * writer uses it on its own thread.
+ *
+ * @param epoch the epoch of the requests
+ * @param isRingSettled whether no ring change is in progress in that epoch
+ */
+record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
+
+    static StoredAcceptors forCurrentEpoch(ShardContext shard) {
+        return new StoredAcceptors(
+                shard.epoch().value(),
+                StrongPlacement.isRingSettled(shard),
+                shard.clock().wallMillis());
+    }
+
+    /** What this node knows of the partition, or null where it takes no part in the epoch. */
+    @Nullable PartitionState partitionState(RegisterRow partitionRow) {
+        StoredPartition stored = StoredPartition.decode(partitionRow);
+        PartitionState partition = stored == null ? null : stored.state();
+        boolean isReplica =
+                partition != null
+                        && partition.epoch() == epoch
+                        && partition.role() != ReplicaRole.NONE;
+        return isReplica ? partition : null;
+    }
+
+    Acceptor load(PartitionState partition, RegisterRow keyRow) {
+        if (keyRow instanceof RegisterRow.Corrupt) {
+            return Acceptor.forCorruptRegister(partition, isRingSettled);
+        }
+        StoredRegister stored = StoredRegister.decode(keyRow);
+        return new Acceptor(partition, stored == null ? null : stored.register(), isRingSettled);
+    }
+
+    /**
+     * Lets the key's acceptor take a step, and stores what it becomes; empty where there is none.
+     */
+    <A> Optional<A> update(RegisterRows rows, Key key, Function<Acceptor, Optional<A>> step) {
+        PartitionState partition = partitionState(rows.partitionRow());
+        if (partition == null) {
+            return Optional.empty();
+        }
+        RegisterRow keyRow = rows.get(key);
+        Acceptor acceptor = load(partition, keyRow);
+        // A damaged cell is stored in any case, or its promise would rise with the partition's.
+        Register before = keyRow instanceof RegisterRow.Corrupt ? null : acceptor.register();
+        Optional<A> result = step.apply(acceptor);
+        Register after = acceptor.register();
+        if (!acceptor.partition().equals(partition)) {
+            StoredPartition.storeState(rows, acceptor.partition());
+        }
+        if (after == null && before != null) {
+            rows.remove(key);
+        } else if (after != null && before == null) {
+            new StoredRegister(wallMillis, after).writeTo(rows, key);
+        } else if (after != null && before != null && differ(before, after)) {
+            rows.replace(
+                    key,
+                    new StoredRegister(lastChangeMillis(keyRow, before, after), after).encode());
+        }
+        rows.moveExpiry(key, expiryOf(before), expiryOf(after));
+        if (after != null && (before == null || !before.ballot().equals(after.ballot()))) {
+            rows.recordChange(key, () -> StoredRegister.stampOf(after.ballot()));
+        }
+        return result;
+    }
+
+    /** A retry that only finds its receipt makes a promise, which must not postpone the purge. */
+    private long lastChangeMillis(RegisterRow keyRow, Register before, Register after) {
+        boolean isSameTombstone =
+                before.ballot().equals(after.ballot()) && after.state().isPurgeable();
+        StoredRegister stored = isSameTombstone ? StoredRegister.decode(keyRow) : null;
+        return stored != null && stored.holdsRequestResult() ? stored.storedMillis() : wallMillis;
+    }
+
+    private static long expiryOf(@Nullable Register register) {
+        return register == null ? Value.NEVER : register.state().expiresAtMillis();
+    }
+
+    /** Nearly each step raises the promise, which is quicker to compare than the state. */
+    private static boolean differ(Register before, Register after) {
+        return after.promised().isAbove(before.promised()) || !after.equals(before);
+    }
+}

@@ -1,0 +1,110 @@
+package coterie.replication.strong;
+
+import coterie.replication.membership.metadata.RegisteredDisk;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.ReplicaRole;
+import coterie.replication.strong.register.RegisterCodec;
+import coterie.ring.PartitionId;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRows;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The content of the storage cell that holds a partition's disk id and acceptor state. If the cell
+ * is missing, the disk was lost or never used.
+ *
+ * <p>The encoding is the disk id as a u64, then the state, if any, as {@link RegisterCodec} writes
+ * it.
+ *
+ * @param diskId the id under which the cluster knows this data
+ * @param state null if the node has never acted as an acceptor on this disk
+ */
+record StoredPartition(long diskId, @Nullable PartitionState state) {
+
+    /** Null where nothing can be read. */
+    static @Nullable StoredPartition decode(RegisterRow row) {
+        if (!(row instanceof RegisterRow.Present(byte[] content))) {
+            return null;
+        }
+        Input in = new Input(content);
+        try {
+            long diskId = in.u64();
+            return new StoredPartition(
+                    diskId, in.remaining() == 0 ? null : RegisterCodec.decodePartition(in));
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a sound cell that makes no sense", e);
+        }
+    }
+
+    /** The node has this part in the partition from now on, on the same disk. */
+    static void storeState(RegisterRows rows, PartitionState state) {
+        StoredPartition before = decode(rows.partitionRow());
+        if (before == null) {
+            throw new IllegalStateException("no disk has taken part here");
+        }
+        new StoredPartition(before.diskId, state).writeTo(rows);
+    }
+
+    /**
+     * Gives a partition the id of its disk, unless it has one, and returns the one that it has
+     * then.
+     *
+     * @param replaceExisting whether all is to be forgotten that was known under another id
+     */
+    static long assignDiskId(RegisterRows rows, long id, boolean replaceExisting) {
+        StoredPartition before = decode(rows.partitionRow());
+        if (before != null && !replaceExisting) {
+            return before.diskId;
+        }
+        new StoredPartition(id, null).writeTo(rows);
+        return id;
+    }
+
+    /**
+     * Brings a partition to an epoch, if it is on the disk that the cluster knows of.
+     *
+     * @return what the cell says then, or nothing where it cannot be read
+     */
+    static Optional<StoredPartition> advanceToEpoch(
+            RegisterRows rows,
+            PartitionId partition,
+            long epoch,
+            ReplicaRole role,
+            RegisteredDisk registeredDisk) {
+        StoredPartition before = decode(rows.partitionRow());
+        if (before == null || before.diskId != registeredDisk.id()) {
+            return Optional.ofNullable(before);
+        }
+        PartitionState state = before.state;
+        if (state == null) {
+            state =
+                    registeredDisk.replacedAt() == null
+                            ? PartitionState.initial(epoch, role)
+                            : PartitionState.initial(0, ReplicaRole.NONE);
+        }
+        StoredPartition after =
+                new StoredPartition(
+                        before.diskId,
+                        state.advanceTo(
+                                epoch,
+                                role,
+                                registeredDisk.hasBeenPrimarySince(partition, state.epoch())));
+        if (!after.equals(before)) {
+            after.writeTo(rows);
+        }
+        return Optional.of(after);
+    }
+
+    private void writeTo(RegisterRows rows) {
+        Output out = new Output();
+        out.u64(diskId);
+        if (state != null) {
+            RegisterCodec.encode(out, state);
+        }
+        rows.putPartitionRow(out.toBytes());
+    }
+}

@@ -1,0 +1,154 @@
+package coterie.replication.strong;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.quorum.RangeSource;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.Acceptor;
+import coterie.replication.strong.register.AcceptorReply;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.Reason;
+import coterie.replication.transport.message.PeerRequest.ReadRange;
+import coterie.replication.transport.message.RangeRow;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.storage.RegisterListing;
+import coterie.storage.RegisterRowScan;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules for range reads of strong keys, on the coordinator and on a replica. Only a vote has a
+ * stamp, so equal stamps on a quorum prove that the state was chosen.
+ */
+record StrongRangeSource(ShardContext shard, StrongListingSource listing) implements RangeSource {
+
+    @Override
+    public boolean isStrong() {
+        return true;
+    }
+
+    @Override
+    public boolean needsLease() {
+        return false;
+    }
+
+    @Override
+    public QuorumSpec quorum() {
+        return listing.quorum();
+    }
+
+    @Override
+    public List<PreferenceList> preferenceLists(PartitionId partition) {
+        return listing.preferenceLists(partition);
+    }
+
+    @Override
+    public RangeOutcome.@Nullable Entry resolveUnanimous(
+            Key key, RangeRow row, QuorumReceipt quorum) {
+        StrongOutcome.Found found = row.strongValue();
+        if (found != null && found.content().hasExpiry()) {
+            // A read deletes an expired value, so that a node whose time is behind cannot show it.
+            long nowMillis = shard.clusterClock().trustedMillisOrRequestGrant();
+            if (nowMillis == Value.NO_TIME || found.content().isExpiredAt(nowMillis)) {
+                return null;
+            }
+        }
+        return new RangeOutcome.Entry(key, null, found);
+    }
+
+    @Override
+    public void read(
+            Key key,
+            long timeoutNanos,
+            Consumer<RangeOutcome.Entry> onEntry,
+            Consumer<Failure> onFailure) {
+        Consumer<StrongOutcome> listener =
+                outcome -> {
+                    if (outcome instanceof Failure failure) {
+                        onFailure.accept(failure);
+                    } else {
+                        onEntry.accept(new RangeOutcome.Entry(key, null, valueOf(outcome)));
+                    }
+                };
+        listing.reader()
+                .accept(
+                        new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
+                        listener);
+    }
+
+    private static StrongOutcome.@Nullable Found valueOf(StrongOutcome outcome) {
+        return outcome instanceof StrongOutcome.Found found ? found : null;
+    }
+
+    /** Serves one page. */
+    void serve(ReadRange request, Consumer<PeerReply> listener) {
+        PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
+        if (rejection != null) {
+            listener.accept(rejection);
+            return;
+        }
+        shard.engine()
+                .scan(
+                        request.fetch().registerScan(),
+                        scanResult -> listener.accept(buildReply(request, scanResult)));
+    }
+
+    private PeerReply buildReply(ReadRange request, RegisterListing.@Nullable Result scanResult) {
+        PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (scanResult == null) {
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OVERLOADED);
+        }
+        StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
+        PartitionState partition = acceptors.partitionState(scanResult.partitionRow());
+        if (partition == null) {
+            listing.maintenance().checkPartitionRow(request.fetch().keys().partition());
+        }
+        // An incoming replica may be incomplete: the current ring's majority names every key.
+        if (partition == null
+                || (partition.role() == PartitionState.ReplicaRole.CURRENT
+                        && !partition.isComplete())) {
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
+        }
+        List<RangeRow> rows = new ArrayList<>(scanResult.page().entries().size());
+        for (RegisterRowScan.Entry entry : scanResult.page().entries()) {
+            rows.add(
+                    toRangeRow(
+                            entry.key(),
+                            acceptors.load(partition, entry.row()),
+                            request.fetch().withValues()));
+        }
+        return new PeerReply.RangePage(
+                request.id(), shard.epoch(), rows, scanResult.page().resumeAfter() != null, true);
+    }
+
+    private RangeRow toRangeRow(Key key, Acceptor acceptor, boolean withValues) {
+        AcceptorReply.CurrentState stateReply =
+                (AcceptorReply.CurrentState) acceptor.handle(AcceptorRequest.Read.READ);
+        if (!stateReply.voted() && acceptor.partition().isComplete()) {
+            // Otherwise the copies that a join leaves would be read alone every time.
+            listing.maintenance().scheduleRepair(key);
+        }
+        if (!stateReply.voted() || stateReply.state().intent() != null) {
+            return RangeRow.requiringSingleKeyRead(key);
+        }
+        return new RangeRow(
+                key.bytes(),
+                StoredRegister.stampOf(stateReply.ballot()),
+                null,
+                withValues ? valueOf(StrongOutcome.of(stateReply.state())) : null);
+    }
+}

@@ -1,0 +1,324 @@
+package coterie.replication.membership;
+
+import coterie.consensus.Snapshot;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberAddress;
+import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.membership.paxos.DurableStateCodec;
+import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.shard.RingSettings;
+import coterie.replication.testkit.Frames;
+import coterie.replication.testkit.Network;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.LeaseGrant;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.RingReport;
+import coterie.ring.Epoch;
+import coterie.ring.IncomingReplica;
+import coterie.ring.Member;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
+import coterie.ring.Ring;
+import coterie.ring.RingChange;
+import coterie.ring.Topology;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.testkit.VirtualTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Nodes that change their ring: their agreements and {@link RingController} over a network that
+ * delays, loses and cuts, with clocks that drift. Their shards are but timers: adopting, fetching
+ * and handing over take a while.
+ *
+ * <p>At every moment it is held that the reads of whoever may answer strict requests go by a ring
+ * to which the writes of all others go who may; that nobody fetches while somebody may serve by the
+ * ring before; and that nobody reads by a new ring before its replicas were made.
+ */
+final class RingTestCluster {
+
+    static final long MILLIS = 1_000_000;
+    static final long SECOND = 1_000 * MILLIS;
+    static final RingSettings SETTINGS = new RingSettings(10 * SECOND, 3);
+
+    private final SplittableRandom random;
+    final VirtualTime time = new VirtualTime();
+    final Network network;
+    final SortedMap<NodeId, RingTestNode> runningNodes = new TreeMap<>();
+    private final SortedMap<NodeId, byte[]> disks = new TreeMap<>();
+
+    /** The ids of the nodes' disks, where they are of account. */
+    final SortedMap<NodeId, Long> diskIds = new TreeMap<>();
+
+    private final SortedMap<Epoch, SortedSet<NodeId>> fetchedByEpoch = new TreeMap<>();
+    final Set<NodeId> isolatedNodes;
+    final List<Membership> membershipHistory = new ArrayList<>();
+
+    /** The lease that a node is configured with at its next start, if it is not the usual one. */
+    final SortedMap<NodeId, Long> leaseNanos = new TreeMap<>();
+
+    /** Planted fault: a node counts on its lease for as long as its own setting says. */
+    boolean usesLocalLeaseSetting;
+
+    /** Planted fault: a node sees no member that could take a voter's seat. */
+    boolean nonVotersSeemUnreachable;
+
+    boolean areFetchesStalled;
+    boolean areHandoversStalled;
+    boolean allSupportStrongKeys = true;
+
+    RingTestCluster(long seed, int initialMembers) {
+        this.random = new SplittableRandom(seed);
+        this.network = new Network(time, random);
+        this.isolatedNodes = network.isolated();
+        network.setDelay(1, 20 * MILLIS);
+        List<NodeId> nodes = new ArrayList<>();
+        for (int i = 1; i <= initialMembers; i++) {
+            nodes.add(new NodeId("n" + i));
+        }
+        ClusterMetadata initial =
+                ClusterMetadata.initial(
+                        Ring.initial(nodes.stream().map(Member::of).toList(), 16),
+                        Map.of(
+                                nodes.getLast(),
+                                new MemberAddress(new HostPort("old", 9101), null)));
+        membershipHistory.add(initial.membership());
+        for (NodeId node : nodes) {
+            disks.put(
+                    node,
+                    DurableStateCodec.encode(
+                            PaxosLog.initialState(
+                                    BootstrapSnapshot.snapshot(initial, SETTINGS.voters()),
+                                    random)));
+            start(node);
+        }
+    }
+
+    long now() {
+        return time.nanos();
+    }
+
+    SplittableRandom random() {
+        return random;
+    }
+
+    /** A process of the node begins with what its disk holds. */
+    void start(NodeId node) {
+        try {
+            RingTestNode runningNode =
+                    new RingTestNode(this, node, DurableStateCodec.decode(disk(node)));
+            crash(node);
+            runningNodes.put(node, runningNode);
+            runningNode.start();
+        } catch (MalformedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private byte[] disk(NodeId node) {
+        return disks.computeIfAbsent(
+                node, _ -> DurableStateCodec.encode(PaxosLog.initialState(Snapshot.EMPTY, random)));
+    }
+
+    void store(NodeId node, byte[] state) {
+        disks.put(node, state);
+    }
+
+    /** The node dies, and its agreement is lost. */
+    void wipe(NodeId node) {
+        crash(node);
+        disks.remove(node);
+    }
+
+    void crash(NodeId node) {
+        RingTestNode crashed = runningNodes.remove(node);
+        if (crashed != null) {
+            crashed.environment.crash();
+        }
+    }
+
+    /** A node with an empty disk comes, which has heard of a member. */
+    void startAndCatchUp(NodeId node, NodeId contact) {
+        start(node);
+        node(node).metadataLog.catchUp(contact);
+    }
+
+    RingTestNode node(NodeId node) {
+        RingTestNode runningNode = runningNodes.get(node);
+        if (runningNode == null) {
+            throw new IllegalStateException(node + " is down");
+        }
+        return runningNode;
+    }
+
+    /** From now on the node has this disk; what was on the one before is still there. */
+    void replaceDisk(NodeId node, long id) {
+        diskIds.put(node, id);
+        RingTestNode runningNode = runningNodes.get(node);
+        if (runningNode != null) {
+            runningNode.registration.onDiskId(id);
+            boolean _ = runningNode.registration.requestStrongKeys();
+        }
+    }
+
+    List<ProposalResult> propose(NodeId proposer, Command command) {
+        List<ProposalResult> results = new ArrayList<>();
+        node(proposer).metadataLog.propose(command, 20 * SECOND, results::add);
+        return results;
+    }
+
+    List<ProposalResult> propose(NodeId proposer, RingChange change) {
+        return propose(proposer, new Command.Begin(change, null));
+    }
+
+    void advanceNanos(long nanos) {
+        time.advanceNanos(nanos);
+    }
+
+    void send(NodeId from, NodeId to, Message message) {
+        byte[] bytes = Frames.encode(message);
+        network.send(
+                from,
+                to,
+                () -> {
+                    RingTestNode runningNode = runningNodes.get(to);
+                    if (runningNode != null) {
+                        runningNode.environment.run(
+                                () -> deliver(from, runningNode, Frames.decode(bytes)));
+                    }
+                });
+    }
+
+    boolean isReachable(NodeId from, NodeId to) {
+        return from.equals(to) || (runningNodes.containsKey(to) && !network.isBlocked(from, to));
+    }
+
+    private void deliver(NodeId from, RingTestNode runningNode, Message message) {
+        switch (message) {
+            case ConsensusMessage consensus ->
+                    runningNode.metadataLog.onMessage(from, consensus.message());
+            case RingReport report -> runningNode.controller.onMessage(from, report);
+            case LeaseGrant grant -> runningNode.controller.onMessage(from, grant);
+            default -> throw new IllegalStateException("unexpected " + message);
+        }
+        checkQuorumsIntersect();
+    }
+
+    /** A node goes by a state from now on. */
+    void onAdopted(ClusterMetadata state) {
+        Membership membership = state.membership();
+        long latestEpoch = membershipHistory.getLast().epoch().value();
+        if (membership.epoch().value() > latestEpoch) {
+            membershipHistory.add(membership);
+        }
+        PendingRingChange change = membership.pendingChange();
+        if (change != null && change.step() == PendingRingChange.Step.SWITCH) {
+            Epoch beginEpoch = beginEpochBefore(membership.epoch());
+            for (NodeId node : nodesWithNewReplicas(membership)) {
+                if (!fetchedByEpoch.getOrDefault(beginEpoch, new TreeSet<>()).contains(node)) {
+                    throw new AssertionError(
+                            "reads go by " + node + " that has not fetched at " + beginEpoch);
+                }
+            }
+        }
+        checkQuorumsIntersect();
+    }
+
+    /** The last epoch before it that was a change's first step. */
+    private Epoch beginEpochBefore(Epoch switchEpoch) {
+        Epoch beginEpoch = Epoch.FIRST;
+        for (Membership membership : membershipHistory) {
+            PendingRingChange change = membership.pendingChange();
+            boolean isFirstStep = change != null && change.step() == PendingRingChange.Step.BEGIN;
+            if (isFirstStep && membership.epoch().compareTo(switchEpoch) < 0) {
+                beginEpoch = membership.epoch();
+            }
+        }
+        return beginEpoch;
+    }
+
+    static SortedSet<NodeId> nodesWithNewReplicas(Membership membership) {
+        SortedSet<NodeId> nodes = new TreeSet<>();
+        PendingRingChange change = membership.pendingChange();
+        if (change != null) {
+            IncomingReplica.between(membership.ring(), change.targetRing())
+                    .forEach(replica -> nodes.add(replica.node()));
+        }
+        return nodes;
+    }
+
+    void onFetchStarted(NodeId node, Epoch beginEpoch) {
+        for (RingTestNode runningNode : runningNodes.values()) {
+            if (runningNode.mayServeStrict() && runningNode.epoch().compareTo(beginEpoch) < 0) {
+                throw new AssertionError(
+                        node
+                                + " fetches at "
+                                + beginEpoch
+                                + " while "
+                                + runningNode.self
+                                + " serves before");
+            }
+        }
+    }
+
+    void onFetchCompleted(NodeId node, Epoch beginEpoch) {
+        fetchedByEpoch.computeIfAbsent(beginEpoch, _ -> new TreeSet<>()).add(node);
+    }
+
+    private void checkQuorumsIntersect() {
+        for (RingTestNode reader : runningNodes.values()) {
+            for (RingTestNode writer : runningNodes.values()) {
+                long epochDistance = Math.abs(reader.epoch().value() - writer.epoch().value());
+                if (epochDistance > 1 && reader.mayServeStrict() && writer.mayServeStrict()) {
+                    checkQuorumsIntersect(reader, writer);
+                }
+            }
+        }
+    }
+
+    private static void checkQuorumsIntersect(RingTestNode reader, RingTestNode writer) {
+        Ring readRing = reader.topology().readRing();
+        Topology writeTopology = writer.topology();
+        Ring extraWriteRing = writeTopology.extraWriteRing();
+        if (!writeTopology.readRing().hasSamePreferenceLists(readRing)
+                && (extraWriteRing == null || !extraWriteRing.hasSamePreferenceLists(readRing))) {
+            throw new AssertionError(
+                    reader.self
+                            + " reads by "
+                            + reader.epoch()
+                            + ", and "
+                            + writer.self
+                            + " writes by "
+                            + writer.epoch());
+        }
+    }
+
+    /** The state of all members that run, if it is one and they all go by it. */
+    boolean hasConvergedOn(Membership membership) {
+        byte[] expected = null;
+        for (NodeId node : membership.states().keySet()) {
+            RingTestNode runningNode = runningNodes.get(node);
+            ClusterMetadata state = runningNode == null ? null : runningNode.metadataLog.state();
+            if (runningNode != null && state != null) {
+                byte[] bytes = MetadataCodec.encode(state);
+                expected = expected == null ? bytes : expected;
+                if (!Arrays.equals(expected, bytes)
+                        || !runningNode.epoch().equals(membership.epoch())) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+}

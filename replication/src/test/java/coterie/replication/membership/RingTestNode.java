@@ -1,0 +1,215 @@
+package coterie.replication.membership;
+
+import coterie.consensus.LogState;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.shard.ClusterClock;
+import coterie.replication.shard.RingSettings;
+import coterie.replication.testkit.ClockDrift;
+import coterie.replication.testkit.FakeEnvironment;
+import coterie.replication.transport.message.TransferStatus;
+import coterie.ring.Epoch;
+import coterie.ring.MemberState;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
+import coterie.ring.Topology;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** One life of a node in a {@link RingTestCluster}; its shards are but timers. */
+final class RingTestNode implements MetadataLogListener, RingPort {
+
+    final NodeId self;
+    final MetadataLog metadataLog;
+    final RingController controller;
+    final DiskRegistration registration;
+    final FakeEnvironment environment;
+
+    /** How often the duties have asked whether a member can be reached; they do at each tick. */
+    int reachabilityChecks;
+
+    private final RingTestCluster cluster;
+    private final ClusterClock clock;
+    private final RandomGenerator random;
+    private @Nullable ClusterMetadata adoptedMetadata;
+    private @Nullable Epoch fetchingEpoch;
+    private @Nullable Epoch fetchedEpoch;
+    private @Nullable Epoch handedOverEpoch;
+
+    RingTestNode(RingTestCluster cluster, NodeId self, LogState storedState) {
+        this.cluster = cluster;
+        this.self = self;
+        this.random = cluster.random().split();
+        this.environment =
+                new FakeEnvironment(
+                        cluster.time, random, (to, message) -> cluster.send(self, to, message));
+        environment.setClock(random.nextLong(), new ClockDrift(random.nextInt(-10_000, 10_000)));
+        this.clock = new ClusterClock(environment);
+        this.metadataLog = new MetadataLog(self, storedState, this::save, environment, this);
+        this.controller =
+                new RingController(
+                        self,
+                        metadataLog,
+                        this,
+                        environment,
+                        new RingSettings(
+                                cluster.leaseNanos.getOrDefault(
+                                        self, RingTestCluster.SETTINGS.leaseNanos()),
+                                RingTestCluster.SETTINGS.voters()));
+        this.registration =
+                new DiskRegistration(
+                        self, metadataLog, environment, 3, () -> cluster.allSupportStrongKeys);
+        this.adoptedMetadata = metadataLog.state();
+    }
+
+    void start() {
+        metadataLog.start();
+        controller.start();
+        Long diskId = cluster.diskIds.get(self);
+        if (diskId != null) {
+            registration.onDiskId(diskId);
+        }
+        if (adoptedMetadata != null) {
+            simulateHandover(epoch());
+        }
+    }
+
+    boolean mayServeStrict() {
+        long defaultLeaseNanos = RingTestCluster.SETTINGS.leaseNanos();
+        long extraNanos =
+                cluster.usesLocalLeaseSetting
+                        ? cluster.leaseNanos.getOrDefault(self, defaultLeaseNanos)
+                                - defaultLeaseNanos
+                        : 0;
+        return adoptedMetadata != null
+                && controller.mayServeStrict(environment.nanos() - extraNanos);
+    }
+
+    private Membership membership() {
+        if (adoptedMetadata == null) {
+            throw new IllegalStateException(self + " knows nothing yet");
+        }
+        return adoptedMetadata.membership();
+    }
+
+    Epoch epoch() {
+        return adoptedMetadata == null ? Epoch.FIRST : membership().epoch();
+    }
+
+    Topology topology() {
+        return membership().topology();
+    }
+
+    private void save(byte[] state, Runnable onDurable) {
+        environment.runAfter(
+                random.nextLong(10 * RingTestCluster.MILLIS),
+                () -> {
+                    cluster.store(self, state);
+                    onDurable.run();
+                });
+    }
+
+    @Override
+    public void onMetadataChanged(ClusterMetadata state) {
+        environment.runAfter(random.nextLong(100 * RingTestCluster.MILLIS), () -> adopt(state));
+    }
+
+    private void adopt(ClusterMetadata state) {
+        if (adoptedMetadata == null || epoch().compareTo(state.membership().epoch()) <= 0) {
+            boolean isNewEpoch =
+                    adoptedMetadata == null || !epoch().equals(state.membership().epoch());
+            adoptedMetadata = state;
+            cluster.onAdopted(state);
+            if (isNewEpoch) {
+                simulateHandover(state.membership().epoch());
+            }
+        }
+    }
+
+    /** Hands over, or drops, whatever it is. */
+    private void simulateHandover(Epoch epoch) {
+        environment.runAfter(
+                random.nextLong(3 * RingTestCluster.SECOND),
+                () -> {
+                    if (cluster.areHandoversStalled) {
+                        simulateHandover(epoch);
+                    } else if (epoch.equals(epoch())) {
+                        handedOverEpoch = epoch;
+                    }
+                });
+    }
+
+    @Override
+    public @Nullable TransferStatus transfers() {
+        if (adoptedMetadata == null) {
+            return null;
+        }
+        PendingRingChange change = membership().pendingChange();
+        boolean isAtBeginStep =
+                change != null
+                        && change.step() == PendingRingChange.Step.BEGIN
+                        && !change.isCancelled();
+        boolean isFetching =
+                isAtBeginStep
+                        && RingTestCluster.nodesWithNewReplicas(membership()).contains(self)
+                        && !epoch().equals(fetchedEpoch);
+        boolean isHandedOver = epoch().equals(handedOverEpoch);
+        boolean isLeaving = membership().states().get(self) == MemberState.LEAVING;
+        boolean isDropping = membership().pendingDrops().containsKey(self);
+        return new TransferStatus(
+                epoch(),
+                isFetching ? 1 : 0,
+                isLeaving && !isHandedOver ? 1 : 0,
+                isDropping && !isHandedOver ? 1 : 0,
+                0,
+                0,
+                List.of());
+    }
+
+    @Override
+    public void allowFetching(Epoch beginEpoch) {
+        PendingRingChange change = adoptedMetadata == null ? null : membership().pendingChange();
+        if (change != null
+                && beginEpoch.equals(epoch())
+                && !beginEpoch.equals(fetchingEpoch)
+                && RingTestCluster.nodesWithNewReplicas(membership()).contains(self)) {
+            fetchingEpoch = beginEpoch;
+            cluster.onFetchStarted(self, beginEpoch);
+            simulateFetch(beginEpoch);
+        }
+    }
+
+    private void simulateFetch(Epoch beginEpoch) {
+        environment.runAfter(
+                random.nextLong(3 * RingTestCluster.SECOND),
+                () -> {
+                    if (cluster.areFetchesStalled) {
+                        simulateFetch(beginEpoch);
+                    } else if (beginEpoch.equals(epoch())) {
+                        fetchedEpoch = beginEpoch;
+                        cluster.onFetchCompleted(self, beginEpoch);
+                    }
+                });
+    }
+
+    @Override
+    public boolean isReachable(NodeId member) {
+        reachabilityChecks++;
+        return cluster.isReachable(self, member)
+                && (!cluster.nonVotersSeemUnreachable || metadataLog.voters().contains(member));
+    }
+
+    @Override
+    public ClusterClock clock() {
+        return clock;
+    }
+
+    @Override
+    public void recordEvent(Enum<?> event) {}
+
+    @Override
+    public void onUndecodable(String reason) {
+        throw new IllegalStateException(reason);
+    }
+}

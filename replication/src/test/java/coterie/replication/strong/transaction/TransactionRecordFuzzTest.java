@@ -1,0 +1,27 @@
+package coterie.replication.strong.transaction;
+
+import coterie.replication.strong.register.Version;
+import coterie.ring.Key;
+import coterie.ring.property.Fuzz;
+import coterie.storage.version.Content;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("fuzzing")
+class TransactionRecordFuzzTest {
+
+    private static final Key KEY = Key.of("b", new byte[] {'k'});
+
+    /** A record stands in a cell whose checksum was right, so nonsense there is a fault. */
+    @Test
+    void fuzzedRecordIsDecodedOrRejected() {
+        TransactionRecord openRecord =
+                new TransactionRecord(
+                        1, new Version(3, 4), TransactionRecord.Undecided.OPEN, List.of(KEY, KEY));
+        Fuzz.bytes(
+                _ -> openRecord.encode().bytes(),
+                bytes -> TransactionRecord.decode(new Content("", bytes)),
+                IllegalStateException.class);
+    }
+}

@@ -1,0 +1,61 @@
+package coterie.replication.strong.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.testkit.Seeds;
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The rules of transactions make every history strictly serializable, and none can be spared. */
+class TransactionSimulationTest {
+
+    private static final Seeds SEEDS = new Seeds(1, 200);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(2_000);
+    private static final int LONG_RUN_SEED_COUNT = 30_000;
+
+    private static void assertStrictlySerializable(Seeds seeds) {
+        long committed = 0;
+        for (long seed : seeds) {
+            TransactionSimulation simulation =
+                    new TransactionSimulation(seed, TransactionFault.NONE);
+
+            assertThat(simulation.run()).as("seed %d", seed).isEmpty();
+            assertThat(simulation.isQuiescent()).as("seed %d comes to rest", seed).isTrue();
+            committed += simulation.history().committedCount();
+        }
+        assertThat(committed).isGreaterThan(5 * seeds.count());
+    }
+
+    @Test
+    void historiesAreStrictlySerializable() {
+        assertStrictlySerializable(SEEDS);
+    }
+
+    @Test
+    @Tag("ci")
+    void historiesAreStrictlySerializableForCiSeeds() {
+        assertStrictlySerializable(CI_SEEDS);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("strong-keys")
+    void historiesAreStrictlySerializableForManySeeds() {
+        assertStrictlySerializable(Seeds.fromPropertyOrFirst(LONG_RUN_SEED_COUNT));
+    }
+
+    @ParameterizedTest
+    @EnumSource(value = TransactionFault.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void everyInjectedFaultIsDetected(TransactionFault fault) {
+        OptionalLong failingSeed =
+                LongStream.rangeClosed(1, CI_SEEDS.last())
+                        .filter(seed -> !new TransactionSimulation(seed, fault).run().isEmpty())
+                        .findFirst();
+
+        assertThat(failingSeed).isPresent();
+    }
+}

@@ -1,0 +1,364 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.replication.Node;
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.SnapshotOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.TransactionRequest;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.strong.register.Condition;
+import coterie.ring.Key;
+import coterie.storage.table.ShardTable;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * Clients of expiring ordinary keys, strong keys and transactions in a simulation with random
+ * failures.
+ */
+final class ExpiryWorkload {
+    private static final long SECOND_NANOS = 1_000 * Scenario.MILLIS;
+    private static final long TIMEOUT_NANOS = 2 * SECOND_NANOS;
+
+    /** The error of cluster time here: the delay of a report and of a grant, and drift. */
+    private static final long CLOCK_ERROR_MILLIS = 4_000;
+
+    /** After these turns of 5 s, tombstones have been purged. */
+    private static final int PURGE_ROUNDS = 12;
+
+    private static final List<Key> TRANSACTION_KEYS = List.of(key("left"), key("right"));
+
+    private final SimulatedCluster cluster;
+    private final SplittableRandom random;
+    private final List<String> violations = new ArrayList<>();
+
+    /** By the name of a value, the true time at which it is meant to expire. */
+    private final Map<String, Long> expiryMillisByName = new TreeMap<>();
+
+    /** Keys that were written once, to all replicas or as a strong key, with the value's name. */
+    private final Map<Key, String> writeOnceKeys = new TreeMap<>();
+
+    /** By the name of a value, when it was known to be superseded or to have expired. */
+    private final Map<String, Long> removedAtMillis = new TreeMap<>();
+
+    private int checkCount;
+
+    ExpiryWorkload(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.random = new SplittableRandom(cluster.scenario().seed());
+        var _ = new ExpiryInterceptor(cluster, ExpiryFault.NONE);
+    }
+
+    private static Key key(String name) {
+        return Key.of(ExpiryInterceptor.BUCKET_PREFIX, name.getBytes(UTF_8));
+    }
+
+    private long now() {
+        return cluster.scheduler().time().wallMillis();
+    }
+
+    private void require(boolean condition, String description) {
+        checkCount++;
+        if (!condition) {
+            violations.add(
+                    description + " at " + cluster.scheduler().now() / Scenario.MILLIS + " ms");
+        }
+    }
+
+    void start() {
+        cluster.enableStrongKeys();
+
+        runIteration(new DiskRollbacks(cluster, new DiskWipes(cluster, random), random));
+    }
+
+    private void runIteration(DiskRollbacks rollbacks) {
+        if (cluster.isHealing()) {
+            return;
+        }
+        cluster.scheduler()
+                .after(
+                        random.nextLong(SECOND_NANOS / 4),
+                        "the expiry plot",
+                        () -> runIteration(rollbacks));
+        if (cluster.scenario().seed() % 3 == 1 && random.nextInt(20) == 0) {
+            Machine restored = rollbacks.backUpOrRestoreIfDetectable();
+            if (restored != null) {
+                restored.start();
+            }
+        }
+        if (!cluster.servingProcesses().isEmpty()) {
+            Node node =
+                    cluster.servingProcesses()
+                            .get(random.nextInt(cluster.servingProcesses().size()))
+                            .node();
+            if (node.clusterMillis() != Value.NO_TIME) {
+                sendRandomRequest(node);
+            }
+        }
+    }
+
+    private void sendRandomRequest(Node node) {
+        switch (random.nextInt(12)) {
+            case 0, 1 -> writeOnce(node);
+            case 2, 3, 4, 5, 6 -> {
+                if (!writeOnceKeys.isEmpty()) {
+                    readWriteOnceKey(
+                            node,
+                            List.copyOf(writeOnceKeys.keySet())
+                                    .get(random.nextInt(writeOnceKeys.size())));
+                }
+            }
+            case 7, 8 -> update(node, key("hot" + random.nextInt(3)));
+            case 9 -> transact(node);
+            case 10 -> snapshot(node);
+            default -> node.repair().startRound(_ -> {});
+        }
+    }
+
+    private Content newExpiringValue(Node node) {
+        String name = "v" + expiryMillisByName.size();
+        long ttlMillis = random.nextLong(1_000, 20_000);
+        expiryMillisByName.put(name, now() + ttlMillis);
+        return NamedValues.create(name, 0).expiringAt(node.clusterMillis() + ttlMillis);
+    }
+
+    private long expiryMillis(String name) {
+        return Objects.requireNonNull(expiryMillisByName.get(name));
+    }
+
+    private void checkReturnedValue(Value value, long requestMillis) {
+        String name = NamedValues.nameOf(value);
+        require(
+                requestMillis <= expiryMillis(name) + 2 * CLOCK_ERROR_MILLIS,
+                name + " was shown late");
+        require(
+                requestMillis <= removedAtMillis.getOrDefault(name, Long.MAX_VALUE),
+                name + " came back");
+    }
+
+    private void writeOnce(Node node) {
+        Content value = newExpiringValue(node);
+        String name = NamedValues.nameOf(value);
+        boolean isStrong = random.nextBoolean();
+        Key key = key((isStrong ? "s" : "o") + name);
+        Consumer<Object> recordWrite =
+                outcome -> {
+                    if (!(outcome instanceof Failure)) {
+                        writeOnceKeys.put(key, name);
+                    }
+                };
+        if (isStrong) {
+            node.strongKeys()
+                    .execute(
+                            new StrongRequest(
+                                    key,
+                                    new StrongRequest.Change(Condition.Absent.ABSENT, value),
+                                    null,
+                                    TIMEOUT_NANOS),
+                            recordWrite::accept);
+        } else {
+            node.ordinaryKeys()
+                    .put(
+                            new PutRequest(
+                                    key,
+                                    value,
+                                    null,
+                                    null,
+                                    ReplicaCount.Symbolic.ALL,
+                                    Quorum.Kind.STRICT,
+                                    TIMEOUT_NANOS),
+                            recordWrite::accept);
+        }
+    }
+
+    private void readWriteOnceKey(Node node, Key key) {
+        String name = Objects.requireNonNull(writeOnceKeys.get(key));
+        long requestMillis = now();
+        Runnable checkAbsence =
+                () ->
+                        require(
+                                now() >= expiryMillis(name) - 2 * CLOCK_ERROR_MILLIS,
+                                name + " expired early");
+        if (key.bytes()[0] == 's') {
+            node.strongKeys()
+                    .execute(
+                            new StrongRequest(key, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
+                            outcome -> {
+                                if (outcome instanceof StrongOutcome.Found found) {
+                                    checkReturnedValue(found.content(), requestMillis);
+                                } else if (outcome instanceof StrongOutcome.Absent) {
+                                    checkAbsence.run();
+                                    removedAtMillis.putIfAbsent(name, now());
+                                }
+                            });
+        } else {
+            read(
+                    node,
+                    key,
+                    siblings -> {
+                        if (siblings.isAbsent()) {
+                            checkAbsence.run();
+                        }
+                    });
+        }
+    }
+
+    private void read(Node node, Key key, Consumer<Siblings> listener) {
+        long requestMillis = now();
+        node.ordinaryKeys()
+                .get(
+                        new GetRequest(
+                                key,
+                                null,
+                                null,
+                                ReplicaCount.Symbolic.QUORUM,
+                                Quorum.Kind.STRICT,
+                                TIMEOUT_NANOS),
+                        outcome -> {
+                            if (outcome instanceof ReadOutcome.Read read) {
+                                read.siblings()
+                                        .values()
+                                        .forEach(sibling ->
+                                                checkReturnedValue(sibling.value(), requestMillis));
+                                listener.accept(read.siblings());
+                            }
+                        });
+    }
+
+    /** Replaces what it has read, or writes blindly. */
+    private void update(Node node, Key key) {
+        read(
+                node,
+                key,
+                found -> {
+                    Siblings replaced = random.nextBoolean() ? found : Siblings.NONE;
+                    PutRequest put =
+                            new PutRequest(
+                                    key,
+                                    newExpiringValue(node),
+                                    replaced.context(),
+                                    null,
+                                    ReplicaCount.Symbolic.ALL,
+                                    Quorum.Kind.STRICT,
+                                    TIMEOUT_NANOS);
+                    node.ordinaryKeys()
+                            .put(
+                                    put,
+                                    outcome -> {
+                                        if (outcome instanceof WriteOutcome.Written) {
+                                            replaced.values()
+                                                    .forEach(sibling ->
+                                                            removedAtMillis.putIfAbsent(
+                                                                    NamedValues.nameOf(
+                                                                            sibling.value()),
+                                                                    now()));
+                                        }
+                                    });
+                });
+    }
+
+    /** Gives both keys one value. Often it leaves them alone for long enough to expire. */
+    private void transact(Node node) {
+        if (cluster.scheduler().now() / (10 * SECOND_NANOS) % 3 == 0) {
+            Content value = newExpiringValue(node);
+            List<TransactionRequest.Part> parts =
+                    TRANSACTION_KEYS.stream()
+                            .map(key ->
+                                    new TransactionRequest.Part(
+                                            key, Condition.Always.ALWAYS, value))
+                            .toList();
+            node.strongKeys()
+                    .transact(
+                            new TransactionRequest(
+                                    NamedValues.nameOf(value), parts, null, TIMEOUT_NANOS),
+                            _ -> {});
+        }
+    }
+
+    /** Each key expires by itself, so one may be missing, but only at about its time. */
+    private void snapshot(Node node) {
+        node.strongKeys()
+                .snapshot(
+                        TRANSACTION_KEYS,
+                        TIMEOUT_NANOS,
+                        outcome -> {
+                            if (outcome
+                                    instanceof
+                                    SnapshotOutcome.Taken(
+                                            SortedMap<Key, StrongOutcome.Found> values)) {
+                                List<String> names =
+                                        values.values().stream()
+                                                .map(found -> NamedValues.nameOf(found.content()))
+                                                .distinct()
+                                                .toList();
+                                require(names.size() < 2, "a snapshot mixes " + names);
+                                require(
+                                        values.size() != 1
+                                                || now()
+                                                        >= expiryMillis(names.getFirst())
+                                                                - 2 * CLOCK_ERROR_MILLIS,
+                                        "a snapshot has half of " + names);
+                            }
+                        });
+    }
+
+    int checkCount() {
+        return checkCount;
+    }
+
+    /** Restarts all nodes with correct clocks, and waits until every value has been freed. */
+    List<String> finish() {
+        for (Machine machine : cluster.machines()) {
+            machine.crash();
+            machine.setClockSkewMillis(0);
+            machine.start();
+        }
+        for (int round = 0;
+                round < 40 && (round < PURGE_ROUNDS || expiryIndexRows() > 0);
+                round++) {
+            cluster.scheduler().time().advanceNanos(5 * SECOND_NANOS);
+            cluster.servingProcesses()
+                    .forEach(server -> server.node().repair().startRound(_ -> {}));
+        }
+        Node node = cluster.servingProcesses().getFirst().node();
+        writeOnceKeys.keySet().forEach(key -> readWriteOnceKey(node, key));
+        IntStream.range(0, 3).forEach(index -> read(node, key("hot" + index), _ -> {}));
+        cluster.scheduler().time().advanceNanos(TIMEOUT_NANOS);
+        boolean hasLoss =
+                cluster.servingProcesses().stream()
+                        .anyMatch(server ->
+                                server.node().strongKeys().strongStatus().lostPartitions() > 0);
+        require(
+                expiryIndexRows() == 0 || hasLoss,
+                expiryIndexRows() + " rows stay in the expiry index");
+        // That rule counts all repairs, but waits only for the scenario's own keys to converge.
+        cluster.violations().toList().stream()
+                .filter(violation -> violation.rule() != Rule.REPAIR_COMES_TO_REST)
+                .forEach(violation -> violations.add(violation.toString()));
+        return violations;
+    }
+
+    private int expiryIndexRows() {
+        return cluster.machines().stream()
+                .mapToInt(machine -> ExpiryInterceptor.rowCount(machine, ShardTable.EXPIRIES))
+                .sum();
+    }
+}

@@ -1,0 +1,362 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.replication.Node;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOutcome;
+import coterie.ring.Key;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.map.MapView;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Clients of maps in a simulation with random failures. */
+final class MapWorkload {
+
+    private static final long SECOND_NANOS = 1_000 * Scenario.MILLIS;
+    private static final long TIMEOUT_NANOS = 2 * SECOND_NANOS;
+    private static final int MAX_TRIES = 8;
+
+    /** It is also cleared and deleted, so it may lack anything, but must count nothing twice. */
+    private static final Key RESET_KEY = key("reset");
+
+    private static final List<Key> KEYS = List.of(key("one"), key("other"), RESET_KEY);
+
+    private final SimulatedCluster cluster;
+    private final SplittableRandom random;
+    private final Map<Key, ExpectedMap> expected = new TreeMap<>();
+    private int nextId;
+    private int acknowledgedCount;
+    private boolean isPaused;
+
+    /**
+     * Every increment adds a bit of its own, so a counter shows which it has, and a duplicate
+     * carries.
+     */
+    private static final class ExpectedMap {
+        final Map<String, Long> sentBits = new TreeMap<>();
+        final Map<String, Long> acknowledgedBits = new TreeMap<>();
+        final List<String> present = new ArrayList<>();
+        final Set<String> absent = new TreeSet<>();
+        final Set<String> readded = new TreeSet<>();
+        int increments;
+    }
+
+    MapWorkload(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.random = new SplittableRandom(cluster.scenario().seed());
+        KEYS.forEach(key -> expected.put(key, new ExpectedMap()));
+        var _ = new ExpiryInterceptor(cluster, ExpiryFault.NONE);
+    }
+
+    private static Key key(String name) {
+        return Key.of(ExpiryInterceptor.BUCKET_PREFIX, name.getBytes(UTF_8));
+    }
+
+    void start() {
+        cluster.enableStrongKeys();
+        runIteration(new DiskRollbacks(cluster, new DiskWipes(cluster, random), random));
+    }
+
+    private void runIteration(DiskRollbacks rollbacks) {
+        if (isPaused) {
+            return;
+        }
+        boolean isHealing = cluster.isHealing();
+        cluster.scheduler()
+                .after(
+                        random.nextLong(isHealing ? 8 * SECOND_NANOS : SECOND_NANOS / 3),
+                        "the map plot",
+                        () -> runIteration(rollbacks));
+        if (!isHealing && cluster.scenario().seed() % 3 == 1 && random.nextInt(20) == 0) {
+            Machine restored = rollbacks.backUpOrRestoreIfDetectable();
+            if (restored != null) {
+                restored.start();
+            }
+        }
+        Key key = KEYS.get(random.nextInt(KEYS.size()));
+        ExpectedMap map = Objects.requireNonNull(expected.get(key));
+        if (key.equals(RESET_KEY) && random.nextInt(25) == 0) {
+            reset(map);
+        }
+        switch (random.nextInt(8)) {
+            case 0, 1, 2 -> increment(key, map, "");
+            case 3, 4 -> increment(key, map, "id" + nextId++);
+            case 5 -> add(key, map, "e" + nextId++);
+            case 6 -> remove(key, map);
+            default ->
+                    cluster.servingProcesses()
+                            .forEach(server -> server.node().repair().startRound(_ -> {}));
+        }
+    }
+
+    private void increment(Key key, ExpectedMap map, String requestId) {
+        // Two bits for each, so that a duplicate cannot pass for another increment.
+        String field = "n" + map.increments / 30;
+        long amount = 1L << (2 * (map.increments++ % 30));
+        map.sentBits.merge(field, amount, Long::sum);
+        send(
+                key,
+                List.of(MapEntry.counter(field, requestId, amount)),
+                List.of(),
+                null,
+                requestId.isEmpty() ? 1 : MAX_TRIES,
+                () -> map.acknowledgedBits.merge(field, amount, (bits, bit) -> bits | bit));
+    }
+
+    private void reset(ExpectedMap map) {
+        KeyWrite action =
+                random.nextBoolean()
+                        ? KeyWrite.DELETE
+                        : new KeyWrite.UpdateMap(
+                                new MapUpdate(
+                                        List.of(),
+                                        List.of(),
+                                        List.of("n" + map.increments / 30),
+                                        1 << 20));
+        if (!cluster.servingProcesses().isEmpty()) {
+            anyNode()
+                    .ordinaryKeys()
+                    .put(
+                            new PutRequest(
+                                    RESET_KEY,
+                                    action,
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    TIMEOUT_NANOS,
+                                    null),
+                            _ -> {});
+        }
+    }
+
+    private void add(Key key, ExpectedMap map, String element) {
+        send(
+                key,
+                List.of(MapEntry.element("s", element)),
+                List.of(),
+                null,
+                1,
+                () -> map.present.add(element));
+    }
+
+    /**
+     * Removes an element that a read has seen. Sometimes it is added again, which the removal has
+     * not seen.
+     */
+    private void remove(Key key, ExpectedMap map) {
+        if (map.present.isEmpty() || cluster.servingProcesses().isEmpty()) {
+            return;
+        }
+        String element = map.present.remove(random.nextInt(map.present.size()));
+        anyNode()
+                .ordinaryKeys()
+                .get(
+                        new GetRequest(
+                                key,
+                                null,
+                                null,
+                                ReplicaCount.Symbolic.ALL,
+                                Quorum.Kind.STRICT,
+                                TIMEOUT_NANOS),
+                        outcome -> {
+                            if (outcome instanceof ReadOutcome.Read read
+                                    && MapView.of(read.siblings())
+                                            .sets()
+                                            .getOrDefault("s", new TreeSet<>())
+                                            .contains(element)) {
+                                boolean isAddedAgain = random.nextInt(3) == 0;
+                                if (isAddedAgain) {
+                                    send(
+                                            key,
+                                            List.of(MapEntry.element("s", element)),
+                                            List.of(),
+                                            null,
+                                            1,
+                                            () -> map.readded.add(element));
+                                }
+                                send(
+                                        key,
+                                        List.of(),
+                                        List.of(MapEntry.element("s", element)),
+                                        read.siblings().context(),
+                                        1,
+                                        () -> {
+                                            if (!isAddedAgain) {
+                                                map.absent.add(element);
+                                            }
+                                        });
+                            }
+                        });
+    }
+
+    private Node anyNode() {
+        return cluster.servingProcesses()
+                .get(random.nextInt(cluster.servingProcesses().size()))
+                .node();
+    }
+
+    /** Repeats an update after a failure, and sometimes after its success. */
+    private void send(
+            Key key,
+            List<MapEntry> added,
+            List<MapEntry> removed,
+            @Nullable CausalContext context,
+            int tries,
+            Runnable onWritten) {
+        if (tries == 0 || isPaused || cluster.servingProcesses().isEmpty()) {
+            return;
+        }
+        KeyWrite update = new KeyWrite.UpdateMap(new MapUpdate(added, removed, List.of(), 1 << 20));
+        anyNode()
+                .ordinaryKeys()
+                .put(
+                        new PutRequest(
+                                key,
+                                update,
+                                context,
+                                null,
+                                null,
+                                ReplicaCount.Symbolic.ALL,
+                                Quorum.Kind.STRICT,
+                                TIMEOUT_NANOS,
+                                null),
+                        outcome -> {
+                            if (outcome instanceof WriteOutcome.Written) {
+                                acknowledgedCount++;
+                                onWritten.run();
+                            }
+                            if (!(outcome instanceof WriteOutcome.Written)
+                                    || random.nextInt(4) == 0) {
+                                cluster.scheduler()
+                                        .after(
+                                                random.nextLong(SECOND_NANOS),
+                                                "a retry",
+                                                () ->
+                                                        send(
+                                                                key, added, removed, context,
+                                                                tries - 1, onWritten));
+                            }
+                        });
+        if (random.nextInt(4) == 0) {
+            // A sloppy write leaves copies of the record in hints.
+            KeyWrite flagUpdate =
+                    new KeyWrite.UpdateMap(
+                            new MapUpdate(
+                                    List.of(MapEntry.flag("touched")),
+                                    List.of(),
+                                    List.of(),
+                                    1 << 20));
+            anyNode()
+                    .ordinaryKeys()
+                    .put(
+                            new PutRequest(
+                                    key,
+                                    flagUpdate,
+                                    null,
+                                    null,
+                                    null,
+                                    ReplicaCount.Symbolic.ONE,
+                                    Quorum.Kind.SLOPPY,
+                                    TIMEOUT_NANOS,
+                                    null),
+                            _ -> {});
+        }
+    }
+
+    int acknowledgedCount() {
+        return acknowledgedCount;
+    }
+
+    /** Goes on, with some crashes, until request ids have been folded. Returns the violations. */
+    List<String> finish() {
+        for (int round = 0; round < 45; round++) {
+            if (round % 9 == 8) {
+                Machine machine = cluster.machines().get(random.nextInt(cluster.machines().size()));
+                machine.crash();
+                machine.start();
+            }
+            isPaused = round >= 42;
+            cluster.scheduler().time().advanceNanos(20 * SECOND_NANOS);
+            cluster.servingProcesses()
+                    .forEach(server -> server.node().repair().startRound(_ -> {}));
+        }
+        // A fold spreads with the next round, and there may be one after any round.
+        for (int round = 0;
+                round < 10 && KEYS.stream().anyMatch(key -> distinctReplicaStates(key).size() > 1);
+                round++) {
+            cluster.servingProcesses()
+                    .forEach(server -> server.node().repair().startRound(_ -> {}));
+            cluster.scheduler().time().advanceNanos(3 * SECOND_NANOS);
+        }
+        List<String> violations = new ArrayList<>();
+        expected.forEach((key, map) -> check(key, map, violations));
+        // That rule counts all repairs, but waits only for the scenario's own keys to converge.
+        cluster.violations().toList().stream()
+                .filter(violation -> violation.rule() != Rule.REPAIR_COMES_TO_REST)
+                .forEach(violation -> violations.add(violation.toString()));
+        return violations;
+    }
+
+    private List<Siblings> distinctReplicaStates(Key key) {
+        return cluster.primaries(key, 3).stream()
+                .map(node -> cluster.machine(node).durableRecord(key).siblings())
+                .distinct()
+                .toList();
+    }
+
+    private void check(Key key, ExpectedMap map, List<String> violations) {
+        List<Siblings> replicas = distinctReplicaStates(key);
+        if (replicas.size() > 1) {
+            violations.add("the replicas of " + key + " differ");
+        }
+        MapView view = MapView.of(replicas.getFirst());
+        if (key.equals(RESET_KEY)) {
+            map.acknowledgedBits.clear();
+            map.present.clear();
+            map.readded.clear();
+        }
+        map.sentBits.forEach((field, sent) -> {
+            long count = view.counters().getOrDefault(field, BigInteger.ZERO).longValueExact();
+            if ((count & ~sent) != 0
+                    || (map.acknowledgedBits.getOrDefault(field, 0L) & ~count) != 0) {
+                violations.add(
+                        "%s %s is %s, but %s was sent and %s acknowledged"
+                                .formatted(
+                                        key,
+                                        field,
+                                        count,
+                                        sent,
+                                        map.acknowledgedBits.getOrDefault(field, 0L)));
+            }
+        });
+        Set<String> elements = view.sets().getOrDefault("s", new TreeSet<>());
+        if (!elements.containsAll(map.present)
+                || !elements.containsAll(map.readded)
+                || !Collections.disjoint(elements, map.absent)) {
+            violations.add(
+                    "%s has %s, but must have %s and %s, and not %s"
+                            .formatted(key, elements, map.present, map.readded, map.absent));
+        }
+    }
+}

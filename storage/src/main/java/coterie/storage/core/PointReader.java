@@ -1,0 +1,148 @@
+package coterie.storage.core;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
+import coterie.storage.HintBacklog;
+import coterie.storage.RecordLookup;
+import coterie.storage.RegisterRow;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.table.RegisterRowReader;
+import coterie.storage.table.SideTableReader;
+import coterie.storage.version.DivergedException;
+import java.io.UncheckedIOException;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs point reads on the caller's thread. A read returns null if the shard is closed or its
+ * disk is unreadable.
+ */
+final class PointReader {
+
+    private final Tables tables;
+    private final WriteBuffers buffers;
+    private final Partitioner partitioner;
+    private final GroupCommit groupCommit;
+    private final Applier applier;
+    private final System.Logger log;
+    private final LongAdder reads = new LongAdder();
+
+    PointReader(
+            Tables tables,
+            WriteBuffers buffers,
+            Partitioner partitioner,
+            GroupCommit groupCommit,
+            Applier applier,
+            System.Logger log) {
+        this.tables = tables;
+        this.buffers = buffers;
+        this.partitioner = partitioner;
+        this.groupCommit = groupCommit;
+        this.applier = applier;
+        this.log = log;
+    }
+
+    @Nullable RecordLookup read(Key key) {
+        reads.increment();
+        return readRecord(key, buffers.visibleOverlays());
+    }
+
+    private @Nullable RecordLookup readRecord(Key key, OverlayStack overlays) {
+        byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
+        RecordLookup buffered = overlays.get(recordKey);
+        if (buffered != null) {
+            return buffered;
+        }
+        return withView(view -> view.record(recordKey));
+    }
+
+    private <T> @Nullable T withView(Function<ReadView, T> read) {
+        try (ReadView view = tables.pointReadView().open()) {
+            return read.apply(view);
+        } catch (ClosedStoreException e) {
+            return null;
+        } catch (UncheckedIOException e) {
+            log.log(System.Logger.Level.ERROR, "a read failed and gets no response", e);
+            return null;
+        }
+    }
+
+    /** The record with all hints under its key; as cheap as a read where the shard has none. */
+    @Nullable RecordLookup readWithHints(Key key) {
+        reads.increment();
+        return buffers.readAtomically(() -> {
+            OverlayStack overlays = buffers.visibleOverlays();
+            SortedSet<NodeId> targets = hintTargets(overlays);
+            return targets.isEmpty()
+                    ? readRecord(key, overlays)
+                    : readRecordAndHints(key, overlays, targets);
+        });
+    }
+
+    /** Whoever may have hints; the ledger tells of those that are synced. */
+    private SortedSet<NodeId> hintTargets(OverlayStack overlays) {
+        SortedSet<NodeId> targets = Collections.emptySortedSet();
+        SortedMap<NodeId, HintBacklog> hints = groupCommit.sideTableSummary().hints();
+        if (!hints.isEmpty()) {
+            targets = new TreeSet<>(hints.keySet());
+        }
+        for (Overlay layer : overlays.layers()) {
+            if (!layer.unsyncedHintTargets().isEmpty()) {
+                targets = new TreeSet<>(targets);
+                targets.addAll(layer.unsyncedHintTargets());
+            }
+        }
+        return targets;
+    }
+
+    private @Nullable RecordLookup readRecordAndHints(
+            Key key, OverlayStack overlays, SortedSet<NodeId> targets) {
+        byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
+        return withView(view -> {
+            RecordLookup buffered = overlays.get(recordKey);
+            RecordLookup localRecord = buffered != null ? buffered : view.record(recordKey);
+            return mergeHints(localRecord, key, new LayeredRows(overlays, view), targets);
+        });
+    }
+
+    /** A key's cell and its partition's cell, read atomically. */
+    record RegisterRowPair(RegisterRow partitionRow, RegisterRow keyRow) {}
+
+    /** The cells that a key is about, as far as they are synced. */
+    @Nullable RegisterRowPair readRegister(Key key) {
+        reads.increment();
+        PartitionId partition = partitioner.of(key);
+        return buffers.readAtomically(() -> {
+            OverlayStack overlays = buffers.syncedOverlays();
+            return withView(view -> {
+                LayeredRows rows = new LayeredRows(overlays, view);
+                return new RegisterRowPair(
+                        RegisterRowReader.partitionRow(rows, partition),
+                        RegisterRowReader.get(rows, partition, key));
+            });
+        });
+    }
+
+    private RecordLookup mergeHints(
+            RecordLookup localRecord, Key key, LayeredRows rows, SortedSet<NodeId> targets) {
+        try {
+            return SideTableReader.withHints(localRecord, key, rows, targets);
+        } catch (DivergedException e) {
+            applier.divergedCount().increment();
+            log.log(System.Logger.Level.ERROR, "a hint conflicts with " + key, e);
+            return SideTableReader.asUnverified(localRecord);
+        }
+    }
+
+    /** How many were asked for. */
+    long reads() {
+        return reads.sum();
+    }
+}

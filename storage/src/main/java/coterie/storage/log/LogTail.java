@@ -1,0 +1,92 @@
+package coterie.storage.log;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * The log entries of one run after a given number, as found at start-up.
+ *
+ * <p>An entry is written only after its predecessor is synced. A crash may therefore tear the last
+ * entry, which was then never acknowledged. A missing entry before an intact one means that the
+ * disk has lost synced data.
+ */
+public final class LogTail {
+
+    /** The location of an entry. */
+    record Location(Segment segment, int offset, EntryHeader header) {}
+
+    private final NavigableMap<Long, Location> locations;
+    private final long firstNumber;
+
+    private LogTail(NavigableMap<Long, Location> locations, long firstNumber) {
+        this.locations = locations;
+        this.firstNumber = firstNumber;
+    }
+
+    /** What some start wrote. */
+    static LogTail of(Collection<Location> allLocations, long runId, long afterNumber) {
+        NavigableMap<Long, Location> locations = new TreeMap<>();
+        for (Location location : allLocations) {
+            EntryHeader header = location.header();
+            if (header.runId() == runId && header.number() > afterNumber) {
+                locations.merge(
+                        header.number(),
+                        location,
+                        (a, b) -> a.header().attempt() > b.header().attempt() ? a : b);
+            }
+        }
+        return new LogTail(locations, afterNumber + 1);
+    }
+
+    /** All that is there of what the last start wrote that wrote any. */
+    static LogTail latest(Collection<Location> allLocations) {
+        if (allLocations.isEmpty()) {
+            return new LogTail(Collections.emptyNavigableMap(), 1);
+        }
+        Location newest =
+                Collections.max(
+                        allLocations,
+                        (a, b) -> Long.compare(a.header().number(), b.header().number()));
+        LogTail runTail = of(allLocations, newest.header().runId(), 0);
+        return new LogTail(runTail.locations, runTail.locations.firstKey());
+    }
+
+    /** The numbers of the entries that are whole, ascending. */
+    public Collection<Long> entryNumbers() {
+        return Collections.unmodifiableCollection(locations.keySet());
+    }
+
+    /** Where they stand, in that order. */
+    Collection<Location> locations() {
+        return locations.values();
+    }
+
+    /** Whether one is missing before another that is whole. */
+    public boolean hasGap() {
+        return !locations.isEmpty() && locations.lastKey() - firstNumber + 1 != locations.size();
+    }
+
+    /**
+     * Makes the last entry durable. A killed process may have left it in the page cache alone, and
+     * it would be missed after a loss of power once the tables hold a part of it.
+     */
+    public void sync() throws IOException {
+        if (!locations.isEmpty()) {
+            locations.lastEntry().getValue().segment().sync();
+        }
+    }
+
+    /** The bytes of an entry. */
+    public ByteBuffer read(long number) throws IOException {
+        Location location = locations.get(number);
+        if (location == null) {
+            throw new IllegalArgumentException("no entry " + number);
+        }
+        return location.segment()
+                .read(location.offset() + EntryHeader.BYTES, location.header().length());
+    }
+}

@@ -1,0 +1,128 @@
+package coterie.storage.table;
+
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRows;
+import coterie.storage.Stamp;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.RegisterRowCodec;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The implementation of {@link RegisterRows} that buffers an update's changes to one partition.
+ * Only the shard's writer uses it.
+ */
+public final class BufferedRegisterRows implements RegisterRows {
+
+    private final Partitioner partitioner;
+    private final PartitionId partition;
+    private final Rows rows;
+    private final Supplier<RowChanges> changes;
+    private final Function<Key, @Nullable ChangeIndex> changeIndexForKey;
+
+    /**
+     * @param rows as they are with all changes that were made before
+     * @param changes where changes go, and at once show in the rows; not asked for without need,
+     *     since what is not changed needs no sync
+     * @param changeIndexForKey the change index, or null if the key's bucket has none
+     */
+    public BufferedRegisterRows(
+            Partitioner partitioner,
+            PartitionId partition,
+            Rows rows,
+            Supplier<RowChanges> changes,
+            Function<Key, @Nullable ChangeIndex> changeIndexForKey) {
+        this.changeIndexForKey = changeIndexForKey;
+        this.partitioner = partitioner;
+        this.partition = partition;
+        this.rows = rows;
+        this.changes = changes;
+    }
+
+    @Override
+    public RegisterRow partitionRow() {
+        return RegisterRowReader.partitionRow(rows, partition);
+    }
+
+    @Override
+    public void putPartitionRow(byte[] content) {
+        changes.get()
+                .put(
+                        ShardTable.REGISTERS,
+                        RowKeys.partition(partition),
+                        RegisterRowCodec.encode(content));
+    }
+
+    @Override
+    public RegisterRow get(Key key) {
+        requireInPartition(key);
+        return RegisterRowReader.get(rows, partition, key);
+    }
+
+    @Override
+    public void put(Key key, byte[] content, boolean listed) {
+        replace(key, content);
+        updateListing(key, listed);
+    }
+
+    @Override
+    public void replace(Key key, byte[] content) {
+        requireInPartition(key);
+        changes.get()
+                .put(
+                        ShardTable.REGISTERS,
+                        KeyCodec.recordKey(partition, key),
+                        RegisterRowCodec.encode(content));
+    }
+
+    @Override
+    public void remove(Key key) {
+        requireInPartition(key);
+        byte[] rowKey = KeyCodec.recordKey(partition, key);
+        if (rows.get(ShardTable.REGISTERS, rowKey) != null) {
+            changes.get().remove(ShardTable.REGISTERS, rowKey);
+            updateListing(key, false);
+            ChangeIndex index = changeIndexForKey.apply(key);
+            if (index != null) {
+                index.remove(key, true);
+            }
+        }
+    }
+
+    @Override
+    public void recordChange(Key key, Supplier<Stamp> stamp) {
+        ChangeIndex index = changeIndexForKey.apply(key);
+        if (index != null) {
+            index.moveToEnd(key, true, stamp.get());
+        }
+    }
+
+    @Override
+    public void moveExpiry(Key key, long fromMillis, long toMillis) {
+        if (fromMillis != toMillis) {
+            requireInPartition(key);
+            ExpiryRows.move(
+                    changes.get(), true, KeyCodec.recordKey(partition, key), fromMillis, toMillis);
+        }
+    }
+
+    private void updateListing(Key key, boolean listed) {
+        byte[] rowKey = RowKeys.listing(partition, key.bucket(), key.bytes());
+        boolean isListed = rows.get(ShardTable.REGISTER_LISTING, rowKey) != null;
+        if (listed && !isListed) {
+            changes.get().put(ShardTable.REGISTER_LISTING, rowKey, new byte[0]);
+        } else if (isListed && !listed) {
+            changes.get().remove(ShardTable.REGISTER_LISTING, rowKey);
+        }
+    }
+
+    private void requireInPartition(Key key) {
+        if (!partitioner.of(key).equals(partition)) {
+            throw new IllegalArgumentException(key + " is not of " + partition);
+        }
+    }
+}

@@ -1,0 +1,371 @@
+package coterie.storage.table;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.storage.Change;
+import coterie.storage.DiscardCorruptHint;
+import coterie.storage.DotSource;
+import coterie.storage.ExpireHint;
+import coterie.storage.Hint;
+import coterie.storage.HintLookup;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.Purge;
+import coterie.storage.Slot;
+import coterie.storage.StoredRecord;
+import coterie.storage.Update;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.VersionCodec;
+import coterie.storage.map.CounterFolding;
+import coterie.storage.map.CounterSubtotalVersion;
+import coterie.storage.version.CausalContext;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies one transaction's changes to the side tables, on top of their committed rows. Only the
+ * shard's writer uses it.
+ *
+ * <p>The hints for each target have a size limit. Beyond it, a hint that may count towards W is
+ * rejected, so that it does not count. Any other hint is dropped, and the same transaction records
+ * a pending repair with its target, so a hint is never lost silently.
+ */
+public final class SideTableTransaction {
+
+    /**
+     * The parameters of a transaction.
+     *
+     * @param nowMillis this node's wall clock
+     * @param commit the number of the commit that will contain the transaction
+     * @param hintBytesPerTarget the maximum size of the hints for one target
+     * @param maxPrunableEntries the maximum number of idle entries that a context keeps
+     *     permanently; see {@link Purge}
+     */
+    public record CommitParameters(
+            Partitioner partitioner,
+            DotSource dotSource,
+            long nowMillis,
+            long commit,
+            long hintBytesPerTarget,
+            int maxPrunableEntries) {}
+
+    private final Rows rows;
+    private final SideTableSummary summary;
+    private final RowChanges changes;
+    private final CommitParameters parameters;
+
+    /**
+     * One over committed rows.
+     *
+     * @param summary the committed rows summed up
+     * @param changes what was changed since, by which this transaction's own are collected
+     */
+    public SideTableTransaction(
+            Rows rows, SideTableSummary summary, RowChanges changes, CommitParameters parameters) {
+        this.rows = rows;
+        this.summary = summary;
+        this.changes = changes;
+        this.parameters = parameters;
+    }
+
+    /**
+     * Decides on a hint. Each hint of a commit is measured by itself: a commit of several for one
+     * target may pass its bound.
+     *
+     * @return null if there is no room for it within the target's bound
+     * @throws coterie.storage.version.DivergedException if it contradicts what is held
+     */
+    public @Nullable StagedChange stageHintUpdate(Slot.Hint slot, Update update) {
+        HintLookup existing = hint(slot);
+        if (update instanceof DiscardCorruptHint(long order)) {
+            return new StagedChange(
+                    existing instanceof HintLookup.Corrupt
+                            ? Change.Remove.REMOVE
+                            : Change.VersionMismatch.VERSION_MISMATCH,
+                    () -> discardCorrupt(slot, existing, order));
+        }
+        if (update instanceof ExpireHint && existing.countsTowardsQuorum()) {
+            return StagedChange.noOp(Change.VersionMismatch.VERSION_MISMATCH);
+        }
+        Change change = update.apply(existing.toRecordLookup(), parameters.dotSource());
+        boolean countsForQuorum = update.countsTowardsQuorum(existing.countsTowardsQuorum());
+        return switch (change) {
+            case Change.Store(StoredRecord record, var _) -> {
+                if (hasCapacity(slot, existing, record)) {
+                    yield new StagedChange(
+                            change, () -> putHint(slot, existing, record, countsForQuorum));
+                }
+                boolean updateCountsForQuorum = update.countsTowardsQuorum(false);
+                yield updateCountsForQuorum
+                        ? null
+                        : new StagedChange(
+                                Change.HintDropped.DROPPED, () -> recordMissedHint(slot));
+            }
+            case Change.Unchanged _
+                    when existing instanceof HintLookup.Found(Hint hint)
+                            && hint.countsTowardsQuorum() != countsForQuorum ->
+                    new StagedChange(
+                            change, () -> putHint(slot, hint, hint.record(), countsForQuorum));
+            case Change.Remove _ -> new StagedChange(change, () -> removeHint(slot, existing));
+            case Change.Unchanged _,
+                    Change.VersionMismatch _,
+                    Change.HintDropped _,
+                    Change.WriteRejection _ ->
+                    StagedChange.noOp(change);
+        };
+    }
+
+    private boolean hasCapacity(Slot.Hint slot, HintLookup existing, StoredRecord record) {
+        long addedBytes = Hint.accountedBytes(slot.key(), record) - sizeOf(slot, existing);
+        return addedBytes <= 0
+                || summary.bytesOf(slot.target())
+                                + changes.hintDeltaOf(slot.target()).bytes()
+                                + addedBytes
+                        <= parameters.hintBytesPerTarget();
+    }
+
+    private static long sizeOf(Slot.Hint slot, HintLookup lookup) {
+        return lookup instanceof HintLookup.Found(Hint hint)
+                ? Hint.accountedBytes(slot.key(), hint.record())
+                : 0;
+    }
+
+    private void putHint(
+            Slot.Hint slot, HintLookup existing, StoredRecord record, boolean countsForQuorum) {
+        switch (existing) {
+            case HintLookup.Found(Hint hint) -> putHint(slot, hint, record, countsForQuorum);
+            case HintLookup.Missing _ -> putNewHint(slot, record, countsForQuorum);
+            case HintLookup.Corrupt _ -> {
+                recordMissedHint(slot);
+                putNewHint(slot, record, countsForQuorum);
+            }
+        }
+    }
+
+    private void putNewHint(Slot.Hint slot, StoredRecord record, boolean countsForQuorum) {
+        writeHintRows(
+                slot,
+                new Hint(
+                        record,
+                        countsForQuorum,
+                        parameters.nowMillis(),
+                        parameters.dotSource().nextCounter()));
+        changes.addHintDelta(slot.target(), 1, Hint.accountedBytes(slot.key(), record));
+    }
+
+    private void putHint(
+            Slot.Hint slot, Hint existing, StoredRecord record, boolean countsForQuorum) {
+        writeHintRows(
+                slot,
+                new Hint(record, countsForQuorum, existing.createdAtMillis(), existing.order()));
+        changes.addHintDelta(
+                slot.target(),
+                0,
+                Hint.accountedBytes(slot.key(), record)
+                        - Hint.accountedBytes(slot.key(), existing.record()));
+    }
+
+    private void writeHintRows(Slot.Hint slot, Hint hint) {
+        Output out = new Output();
+        HintCodec.encode(out, hint);
+        changes.put(ShardTable.HINTS, RowKeys.hint(slot), out.toBytes());
+        out.clear();
+        long sizeBytes = Hint.accountedBytes(slot.key(), hint.record());
+        HintCodec.encode(
+                out, new HintCodec.OrderIndexRow(hint.createdAtMillis(), sizeBytes, slot.key()));
+        changes.put(
+                ShardTable.HINT_ORDER,
+                RowKeys.hintOrder(slot.target(), hint.order()),
+                out.toBytes());
+    }
+
+    private void removeHint(Slot.Hint slot, HintLookup existing) {
+        switch (existing) {
+            case HintLookup.Missing _ -> {}
+            case HintLookup.Found(Hint hint) -> {
+                changes.remove(ShardTable.HINTS, RowKeys.hint(slot));
+                removeOrderRow(slot.target(), hint.order());
+            }
+            case HintLookup.Corrupt _ -> {
+                changes.remove(ShardTable.HINTS, RowKeys.hint(slot));
+                recordMissedHint(slot);
+            }
+        }
+    }
+
+    /**
+     * A damaged hint does not tell its order number, so whoever overwrote one left its row here. A
+     * damaged row is written again where its hint is sound.
+     */
+    private void discardCorrupt(Slot.Hint slot, HintLookup existing, long order) {
+        boolean orderMatchesHint =
+                existing instanceof HintLookup.Found(Hint hint) && hint.order() == order;
+        if (orderMatchesHint && hasReadableOrderRow(slot.target(), order)) {
+            return;
+        }
+        removeOrderRow(slot.target(), order);
+        if (orderMatchesHint && existing instanceof HintLookup.Found(Hint hint)) {
+            writeHintRows(slot, hint);
+            changes.addHintDelta(slot.target(), 1, Hint.accountedBytes(slot.key(), hint.record()));
+        } else if (existing instanceof HintLookup.Corrupt) {
+            removeHint(slot, existing);
+        }
+    }
+
+    private boolean hasReadableOrderRow(NodeId target, long order) {
+        ByteBuffer row = get(ShardTable.HINT_ORDER, RowKeys.hintOrder(target, order));
+        if (row == null) {
+            return false;
+        }
+        try {
+            HintCodec.decodeRow(row);
+            return true;
+        } catch (MalformedException _) {
+            return false;
+        }
+    }
+
+    /**
+     * A row that cannot be read was counted as a hint of no weight, see {@link SideTableSummary}.
+     */
+    private void removeOrderRow(NodeId target, long order) {
+        byte[] key = RowKeys.hintOrder(target, order);
+        ByteBuffer row = get(ShardTable.HINT_ORDER, key);
+        if (row != null) {
+            changes.remove(ShardTable.HINT_ORDER, key);
+            long sizeBytes = 0;
+            try {
+                sizeBytes = HintCodec.decodeRow(row).accountedBytes();
+            } catch (MalformedException e) {
+                rows.reportCorruption(ShardTable.HINT_ORDER, e);
+            }
+            changes.addHintDelta(target, -1, -sizeBytes);
+        }
+    }
+
+    private HintLookup hint(Slot.Hint slot) {
+        return SideTableReader.decodeHint(get(ShardTable.HINTS, RowKeys.hint(slot)), rows);
+    }
+
+    private @Nullable ByteBuffer get(ShardTable table, byte[] key) {
+        Row uncommitted = changes.get(table, key);
+        return uncommitted == null ? rows.get(table, key) : uncommitted.buffer();
+    }
+
+    private void recordMissedHint(Slot.Hint slot) {
+        recordPendingRepair(
+                new PendingRepair(
+                        parameters.partitioner().of(slot.key()),
+                        slot.target(),
+                        PendingRepair.Reason.MISSED_HINT));
+    }
+
+    private void recordPendingRepair(PendingRepair pendingRepair) {
+        changes.put(
+                ShardTable.PENDING_REPAIRS,
+                RowKeys.pendingRepair(pendingRepair),
+                RowKeys.encodeLong(parameters.commit()));
+    }
+
+    /** Changes what is owed. The task is for whoever commits it, to be run after that. */
+    public void apply(PendingRepairChange change, Runnable onDurable) {
+        switch (change) {
+            case PendingRepairChange.MarkPending(PendingRepair pendingRepair) ->
+                    recordPendingRepair(pendingRepair);
+            case PendingRepairChange.MarkRepaired(PendingRepair pendingRepair, long asOfCommit) -> {
+                ByteBuffer commitRow =
+                        get(ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(pendingRepair));
+                if (commitRow != null && commitRow.getLong(commitRow.position()) <= asOfCommit) {
+                    changes.remove(
+                            ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(pendingRepair));
+                }
+            }
+            case PendingRepairChange.AcknowledgeDataLoss(List<PendingRepair> repairs) -> {
+                repairs.forEach(this::recordPendingRepair);
+                changes.setMayHaveLostData(false);
+            }
+            case PendingRepairChange.RecordRollback _ -> {
+                parameters.dotSource().renewIncarnation();
+                changes.setMayHaveLostData(true);
+            }
+        }
+        changes.whenDurable(onDurable);
+    }
+
+    /**
+     * Lists an own record of which something is to be forgotten one day. One whose context has
+     * grown long stays listed as it was while anything of that is left, for a key that is written
+     * all the time would never be old enough.
+     */
+    public void indexForPurge(Key key, byte[] recordKey, StoredRecord record) {
+        boolean isOnlyTombstones = Purge.hasOnlyTombstones(record);
+        CausalContext prunableEntries =
+                isOnlyTombstones ? CausalContext.EMPTY : record.siblings().prunableEntries();
+        if (isOnlyTombstones
+                || indexedPrunableEntries(key, recordKey)
+                        .commonEntries(prunableEntries)
+                        .isEmpty()) {
+            Output out = new Output();
+            out.u64(parameters.commit());
+            out.u64(parameters.nowMillis());
+            if (!isOnlyTombstones) {
+                VersionCodec.encode(out, prunableEntries);
+            }
+            changes.put(ShardTable.TOMBSTONES, recordKey, out.toBytes());
+        }
+    }
+
+    private CausalContext indexedPrunableEntries(Key key, byte[] recordKey) {
+        ByteBuffer row = get(ShardTable.TOMBSTONES, recordKey);
+        try {
+            return row == null
+                    ? CausalContext.EMPTY
+                    : SideTableReader.decodeTombstoneEntry(key, row).prunableEntries();
+        } catch (MalformedException e) {
+            rows.reportCorruption(ShardTable.TOMBSTONES, e);
+            return CausalContext.EMPTY;
+        }
+    }
+
+    /** Keeps a row for a map exactly while it has too many totals. A new row lists none yet. */
+    public void updateFoldIndex(byte[] recordKey, @Nullable StoredRecord record) {
+        boolean hasRow = get(ShardTable.FOLDS, recordKey) != null;
+        if (record == null || !CounterFolding.isDue(record.siblings(), record.replicaCount())) {
+            if (hasRow) {
+                changes.remove(ShardTable.FOLDS, recordKey);
+            }
+        } else if (!hasRow) {
+            putFoldCandidates(recordKey, 0, List.of());
+        }
+    }
+
+    /** Lists the totals of a map again, as of this commit. */
+    public void refreshFoldCandidates(byte[] recordKey, StoredRecord record, long clusterMillis) {
+        if (CounterFolding.isDue(record.siblings(), record.replicaCount())) {
+            putFoldCandidates(
+                    recordKey,
+                    parameters.commit(),
+                    CounterFolding.listCandidates(
+                            record.siblings(), record.actor(), clusterMillis));
+        } else {
+            changes.remove(ShardTable.FOLDS, recordKey);
+        }
+    }
+
+    private void putFoldCandidates(
+            byte[] recordKey, long commit, List<CounterSubtotalVersion> totals) {
+        Output out = new Output();
+        out.u64(commit);
+        CounterSubtotalVersion.encode(out, totals);
+        changes.put(ShardTable.FOLDS, recordKey, out.toBytes());
+    }
+
+    /** The record is gone, or nothing of it is to be forgotten. */
+    public void removeFromPurgeIndex(byte[] recordKey) {
+        changes.remove(ShardTable.TOMBSTONES, recordKey);
+    }
+}

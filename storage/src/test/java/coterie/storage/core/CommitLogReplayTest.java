@@ -1,0 +1,205 @@
+package coterie.storage.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.ring.PartitionId;
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.EngineHarness;
+import coterie.storage.EngineProbe;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.log.CommitLog;
+import coterie.storage.log.Segment;
+import coterie.storage.merkle.TreeQuery;
+import coterie.storage.merkle.TreeView;
+import coterie.storage.table.ShardTable;
+import coterie.storage.testkit.SimulatedLog;
+import coterie.storage.testkit.SimulatedSpace;
+import coterie.storage.version.Content;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A start after a crash that takes several transactions, and may be cut short itself. */
+class CommitLogReplayTest {
+    private static final int KEYS = 4_000;
+    private static final int ROUNDS = 3;
+    private static final long MEMTABLE_BYTES = 16 << 20;
+
+    private final SimulatedHarness shard =
+            new SimulatedHarness(
+                    new EngineHarness.Bounds(KEYS, 1L << 30, 0),
+                    Durability.SYNC,
+                    MEMTABLE_BYTES,
+                    1);
+    private int durableCount;
+    private int commits;
+    private TreeUpdater trees;
+    private long maxLogBytes = Long.MAX_VALUE;
+
+    /** Tables that take so many commits, and none while the log takes all room. */
+    private final class FailingTables implements SortedTables {
+        private final SortedTables tables;
+        private final int maxCommits;
+
+        FailingTables(SortedTables tables, int maxCommits) {
+            this.tables = tables;
+            this.maxCommits = maxCommits;
+        }
+
+        @Override
+        public void commit(Consumer<Transaction> changes) throws IOException {
+            if (commits == maxCommits) {
+                throw new IOException("the process has ended");
+            }
+            if (logBytes() > maxLogBytes) {
+                throw new SimulatedSpace.FullException();
+            }
+            commits++;
+            tables.commit(changes);
+        }
+
+        @Override
+        public View view(Reader reader) {
+            return tables.view(reader);
+        }
+
+        @Override
+        public TableUsage usage(Reader reader) {
+            return tables.usage(reader);
+        }
+
+        @Override
+        public long endBytes() {
+            return tables.endBytes();
+        }
+
+        @Override
+        public long mapBytes() {
+            return tables.mapBytes();
+        }
+
+        @Override
+        public void close() {
+            tables.close();
+        }
+    }
+
+    @BeforeEach
+    void writeEachKeySeveralTimesWithoutFlushing() {
+        shard.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+        shard.restart();
+        for (int round = 0; round < ROUNDS; round++) {
+            durableCount = 0;
+            for (int i = 0; i < KEYS; i++) {
+                Content value = new Content("a/b", new byte[1]);
+                shard.engine()
+                        .update(
+                                EngineProbe.key("k" + i),
+                                new CoordinatedWrite(null, value, 0, 3, EngineProbe.LIMITS),
+                                _ -> durableCount++);
+            }
+            shard.runUntil(() -> durableCount == KEYS);
+        }
+        assertThat(shard.disk().table(ShardTable.RECORDS)).isEmpty();
+    }
+
+    private Engine.Disk disk() {
+        return shard.disk().open(StorageSettings.defaults(1));
+    }
+
+    private long logBytes() throws IOException {
+        return disk().log().open().stream().mapToLong(Segment::sizeBytes).sum();
+    }
+
+    private ShardState recover(long memtableBytes, int maxCommits) throws IOException {
+        commits = 0;
+        Engine.Disk disk = disk();
+        System.Logger log = System.getLogger("test");
+        CommitLogReplay replay =
+                new CommitLogReplay(
+                        new Tables(new FailingTables(disk.tables(), maxCommits), log),
+                        CommitLog.open(disk.log()),
+                        disk.space(),
+                        EngineHarness.PARTITIONER,
+                        memtableBytes,
+                        new KeyedHash(1),
+                        log);
+        ShardState state = replay.recover();
+        trees = replay.trees();
+        return state;
+    }
+
+    @Test
+    void replayStoresEachRowOnceInBoundedTransactions() throws IOException {
+        assertThat(recover(MEMTABLE_BYTES, Integer.MAX_VALUE).mayHaveLostData()).isFalse();
+
+        // A record and its row in the listing may each take a page; then comes the state.
+        long chunks = Math.ceilDiv(2L * KEYS * Flusher.PAGE_BYTES, CommitLogReplay.MAX_BATCH_BYTES);
+        assertThat((long) commits).isBetween(chunks + 1, chunks + 2);
+        shard.disk().checkRecovered();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"16777216, 1", "16777216, 2", "100000, 1", "100000, 2", "100000, 5"})
+    void interruptedReplaySucceedsAtTheNextStart(long memtableBytes, int maxCommits)
+            throws IOException {
+        Tables tables = new Tables(disk().tables(), System.getLogger("test"));
+        ShardState before = tables.readState();
+        assertThatThrownBy(() -> recover(memtableBytes, maxCommits))
+                .isInstanceOf(IOException.class);
+        assertThat(tables.readState()).isEqualTo(before);
+
+        assertThat(recover(memtableBytes, Integer.MAX_VALUE).mayHaveLostData()).isFalse();
+        assertThat(shard.disk().table(ShardTable.RECORDS)).hasSize(KEYS);
+        for (PartitionId partition : EngineHarness.PARTITIONER.all()) {
+            List<TreeView> beforeCrash = new ArrayList<>();
+            shard.engine().readTreeNode(TreeQuery.root(partition, 1), beforeCrash::add);
+            shard.runUntil(() -> !beforeCrash.isEmpty());
+            assertThat(trees.view(TreeQuery.root(partition, 1), beforeCrash.getFirst().commit()))
+                    .isEqualTo(beforeCrash.getFirst());
+        }
+        shard.disk().checkRecovered();
+    }
+
+    @Test
+    void replayOnAFullDiskDeletesOnlySpareLogSegments() throws IOException {
+        long neededBytes = logBytes();
+        for (int index = -3; index < 0; index++) {
+            disk().log().create(index, CommitLog.DEFAULT_SPARE_BYTES / 2);
+        }
+        maxLogBytes = neededBytes + CommitLog.DEFAULT_SPARE_BYTES;
+
+        assertThatThrownBy(() -> recover(100_000, 2)).hasMessage("the process has ended");
+
+        assertThat(recover(MEMTABLE_BYTES, Integer.MAX_VALUE).mayHaveLostData()).isFalse();
+        shard.disk().checkRecovered();
+    }
+
+    /** A killed process may have left the last entry in the page cache alone. */
+    @Test
+    void replayWritesNothingUntilTheLogIsSynced() {
+        ((SimulatedLog) disk().log()).failSyncs();
+
+        assertThatThrownBy(() -> recover(100_000, Integer.MAX_VALUE))
+                .hasMessage("the log cannot be synced");
+        assertThat(commits).isZero();
+    }
+
+    @Test
+    void losingTheLogAfterAPartialReplayIsDetectedAsDataLoss() throws IOException {
+        assertThatThrownBy(() -> recover(MEMTABLE_BYTES, 2)).isInstanceOf(IOException.class);
+        for (Segment segment : disk().log().open()) {
+            segment.delete();
+        }
+
+        assertThat(recover(MEMTABLE_BYTES, Integer.MAX_VALUE).mayHaveLostData()).isTrue();
+    }
+}

@@ -1,0 +1,124 @@
+package coterie.storage.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.EngineHarness;
+import coterie.storage.EngineProbe;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.SiblingLimits;
+import coterie.storage.table.ShardTable;
+import coterie.storage.version.Content;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** When the pieces of a batch go that has come of age. */
+class FlushPacingTest {
+    private static final int KEYS = 20 * Flusher.PACED_CHUNK_ROWS;
+    private static final long MEMTABLE_BYTES = 16 << 20;
+    private static final long MAX_AGE_NANOS = FlushTrigger.AGE_STEP_NANOS;
+    private static final SiblingLimits LARGE_VALUE_LIMITS = new SiblingLimits(1, 1 << 20);
+
+    private final SimulatedHarness shard =
+            new SimulatedHarness(
+                    new EngineHarness.Bounds(KEYS, 1L << 30, 0),
+                    Durability.SYNC,
+                    MEMTABLE_BYTES,
+                    1);
+    private int durableCount;
+    private long flushStartNanos;
+
+    private void write(String prefix, int keys, int valueBytes) {
+        durableCount = 0;
+        Content value = new Content("a/b", new byte[valueBytes]);
+        for (int i = 0; i < keys; i++) {
+            shard.engine()
+                    .update(
+                            EngineProbe.key(prefix + i),
+                            new CoordinatedWrite(null, value, 0, 3, LARGE_VALUE_LIMITS),
+                            _ -> durableCount++);
+        }
+        shard.runUntil(() -> durableCount == keys);
+    }
+
+    @BeforeEach
+    void startFlush() {
+        write("k", KEYS, 1);
+        shard.runUntil(() -> !shard.disk().table(ShardTable.LISTING).isEmpty());
+        flushStartNanos = shard.nanos();
+    }
+
+    /** The share of the greatest age that passes until the tables have so many records. */
+    private double relativeTimeToFlush(int records) {
+        shard.runUntil(() -> shard.disk().table(ShardTable.RECORDS).size() >= records);
+        return (double) (shard.nanos() - flushStartNanos) / MAX_AGE_NANOS;
+    }
+
+    @Test
+    void chunksAreSpreadEvenlyOverHalfTheAgeLimit() {
+        assertThat(relativeTimeToFlush(1)).isBetween(.23, .27);
+        assertThat(relativeTimeToFlush(KEYS / 2)).isBetween(.35, .39);
+        assertThat(relativeTimeToFlush(KEYS)).isBetween(.47, .5);
+    }
+
+    @Test
+    void flushFinishesOnceTheNextMemtableIsHalfFull() {
+        write("large", 16, (int) MEMTABLE_BYTES / 32);
+
+        assertThat(relativeTimeToFlush(KEYS)).isLessThan(.02);
+    }
+
+    @Test
+    void flushUsesSmallChunksAfterALargeTransactionRunsOutOfSpace() {
+        shard.disk().setMaxTransactionBytes(DiskSpaceGuard.HEADROOM_BYTES);
+
+        write("large", 16, (int) MEMTABLE_BYTES / 32);
+
+        assertThat(relativeTimeToFlush(KEYS)).isLessThan(.05);
+        assertThat(shard.disk().oversizedTransactions()).isEqualTo(1);
+    }
+
+    @Test
+    void chunksAreLimitedInBytesAfterATransactionRunsOutOfSpace() {
+        write("large", 16, (int) MEMTABLE_BYTES / 32);
+        relativeTimeToFlush(KEYS);
+        shard.disk().setMaxTransactionBytes(DiskSpaceGuard.HEADROOM_BYTES);
+
+        shard.shutDown();
+
+        assertThat(shard.disk().table(ShardTable.RECORDS)).hasSize(KEYS + 16);
+        assertThat(shard.disk().oversizedTransactions()).isEqualTo(1);
+    }
+
+    @Test
+    void explicitFlushIsNotPaced() {
+        try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {
+            assertThat(relativeTimeToFlush(KEYS)).isLessThan(.002);
+            shard.runUntil(flush::isDone);
+        }
+    }
+
+    @Test
+    void flushAtShutdownIsNotPaced() {
+        shard.shutDown();
+
+        assertThat(relativeTimeToFlush(KEYS)).isLessThan(.002);
+    }
+
+    @Test
+    void commitWithoutRowChangesIsAlsoFlushed() {
+        shard.restart();
+        durableCount = 0;
+        shard.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeDataLoss(List.of()),
+                        () -> durableCount++);
+        shard.runUntil(() -> durableCount == 1);
+
+        try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {
+            assertThat(flush.isDone()).isFalse();
+            shard.runUntil(flush::isDone);
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package coterie.storage.lmdb;
+
+import coterie.storage.EngineHarness;
+import coterie.storage.RegisterRowContract;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+
+final class LmdbRegisterRowContractTest extends RegisterRowContract {
+
+    @TempDir Path directory;
+
+    private int openCount;
+
+    @Override
+    protected EngineHarness open(EngineHarness.Bounds bounds) {
+        return new LmdbHarness(directory.resolve("folder-" + ++openCount), bounds);
+    }
+}

@@ -1,0 +1,237 @@
+package coterie.storage.lmdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.Key;
+import coterie.storage.RecordLookup;
+import coterie.storage.Scan;
+import coterie.storage.UpdateOutcome;
+import coterie.storage.UpdateOutcome.Cause;
+import coterie.storage.core.Durability;
+import coterie.storage.core.EngineInternals;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.table.ShardTable;
+import coterie.storage.version.Content;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the shard does when its map, its queue or its state is not as it should be. */
+final class LmdbShardLimitsTest {
+
+    private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
+    private static final int VALUE_BYTES = 32 << 10;
+
+    @TempDir Path directory;
+
+    @Test
+    @Timeout(60)
+    void memoryMapGrowsDuringConcurrentReadsWithoutDataLoss() throws Exception {
+        try (LmdbTestStore store =
+                new LmdbTestStore(
+                        directory, SETTINGS.withMapSize(1 << 20, 1 << 30), new Random(1))) {
+            store.update(LmdbTestStore.key("k0"), LmdbTestStore.put(VALUE_BYTES));
+            long incarnation = store.engine.incarnation();
+            AtomicBoolean done = new AtomicBoolean();
+            AtomicLong wrongReads = new AtomicLong();
+            Thread reader =
+                    Thread.ofPlatform()
+                            .start(() -> {
+                                while (!done.get()) {
+                                    wrongReads.addAndGet(
+                                            sizeOf(store.read(LmdbTestStore.key("k0")))
+                                                            == VALUE_BYTES
+                                                    ? 0
+                                                    : 1);
+                                    store.scan(
+                                            new Scan(
+                                                    LmdbTestStore.PARTITIONER.of(
+                                                            LmdbTestStore.key("k0")),
+                                                    null,
+                                                    100,
+                                                    1 << 20));
+                                }
+                            });
+            List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
+            for (int i = 1; i < 1_000; i++) {
+                outcomes.add(
+                        store.updateAsync(
+                                LmdbTestStore.key("k" + i), LmdbTestStore.put(VALUE_BYTES)));
+            }
+            assertThat(outcomes)
+                    .allMatch(outcome -> outcome.join() instanceof UpdateOutcome.Durable);
+            done.set(true);
+            reader.join();
+
+            assertThat(wrongReads).hasValue(0);
+            while (store.engine.statistics().mapBytes() < 32 << 20) {
+                // What is durable may still be on its way from the log.
+                Thread.onSpinWait();
+            }
+            for (int i = 0; i < 1_000; i++) {
+                assertThat(sizeOf(store.read(LmdbTestStore.key("k" + i)))).isEqualTo(VALUE_BYTES);
+            }
+            assertThat(store.engine.incarnation())
+                    .as("a map found too small before anything was shown forgets nothing")
+                    .isEqualTo(incarnation);
+        }
+    }
+
+    /** LMDB looks into its map for that, which is elsewhere once it has grown. */
+    @Test
+    void endBytesIsReadableWhileMapIsResized() throws Exception {
+        try (LmdbTables tables = LmdbTables.open(directory, SETTINGS)) {
+            AtomicBoolean done = new AtomicBoolean();
+            Thread resizer =
+                    Thread.ofPlatform()
+                            .start(() -> {
+                                for (long bytes = 2L << 30; !done.get(); bytes ^= 1L << 30) {
+                                    tables.growMap(bytes);
+                                }
+                            });
+            for (int i = 0; i < 20_000; i++) {
+                assertThat(tables.endBytes()).isPositive();
+            }
+            done.set(true);
+            resizer.join();
+        }
+    }
+
+    private static long sizeOf(RecordLookup current) {
+        return current.siblings().values().getFirst().value() instanceof Content content
+                ? content.sizeBytes()
+                : -1;
+    }
+
+    @Test
+    void queueAtItsByteLimitRejectsUpdates() throws IOException {
+        try (LmdbTestStore store =
+                new LmdbTestStore(directory, SETTINGS.withQueue(1_000, 100_000), new Random(1))) {
+            List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
+            EngineInternals.runWithQueueLocked(
+                    store.engine,
+                    () -> {
+                        for (int i = 0; i < 5; i++) {
+                            outcomes.add(
+                                    store.updateAsync(
+                                            LmdbTestStore.key("k" + i),
+                                            LmdbTestStore.put(VALUE_BYTES)));
+                        }
+                    });
+            for (int i = 0; i < 5; i++) {
+                UpdateOutcome outcome = outcomes.get(i).join();
+                if (i < 3) {
+                    assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
+                } else {
+                    assertThat(outcome).isEqualTo(new UpdateOutcome.Rejected(Cause.OVERLOADED));
+                }
+            }
+            assertThat(store.update(LmdbTestStore.key("k"), LmdbTestStore.put(200_000)))
+                    .as("an empty queue takes any update")
+                    .isInstanceOf(UpdateOutcome.Durable.class);
+        }
+    }
+
+    @Test
+    void updatesBeyondBatchLimitGoIntoSecondCommit() throws IOException {
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
+            List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
+            EngineInternals.runWithQueueLocked(
+                    store.engine,
+                    () -> {
+                        for (int i = 0; i <= EngineInternals.MAX_BATCH_UPDATES; i++) {
+                            outcomes.add(
+                                    store.updateAsync(
+                                            LmdbTestStore.key("k" + i % 7), LmdbTestStore.put(1)));
+                            if (i % 50 == 0) {
+                                outcomes.add(
+                                        store.updateAsync(
+                                                LmdbTestStore.key("k" + i % 7),
+                                                LmdbTestStore.delete()));
+                            }
+                        }
+                    });
+            outcomes.forEach(CompletableFuture::join);
+            assertThat(store.engine.statistics().commits()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void updatesQueuedWhileWaitingForWriterPermitShareOneCommit() throws IOException {
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
+            store.writerPermits.acquireUninterruptibly();
+            List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
+            for (int i = 0; i < 10; i++) {
+                outcomes.add(store.updateAsync(LmdbTestStore.key("k" + i), LmdbTestStore.put(1)));
+                while (!store.writerPermits.hasQueuedThreads()) {
+                    Thread.onSpinWait();
+                }
+            }
+            store.writerPermits.release();
+            outcomes.forEach(CompletableFuture::join);
+            assertThat(store.engine.statistics().commits()).isEqualTo(1);
+            while (store.writerPermits.availablePermits() == 0) {
+                Thread.onSpinWait();
+            }
+        }
+    }
+
+    @Test
+    void corruptShardStateRenewsIncarnationAndKeepsRecords() throws IOException {
+        Key key = LmdbTestStore.key("k");
+        long oldIncarnation;
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
+            oldIncarnation = store.engine.incarnation();
+            store.update(key, LmdbTestStore.put("v"));
+        }
+        try (LmdbTables tables = LmdbTables.open(directory, SETTINGS)) {
+            tables.corruptRow(ShardTable.SHARD, EngineInternals.STATE_KEY);
+        }
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(2))) {
+            assertThat(store.engine.incarnation()).isNotEqualTo(oldIncarnation);
+            assertThat(store.read(key).siblings().values()).hasSize(1);
+        }
+    }
+
+    @Test
+    void asyncWritesAreCommittedAfterIntervalAndAtShutdown() throws IOException {
+        StorageSettings async = SETTINGS.withDurability(Durability.ASYNC, Duration.ofMillis(5));
+        try (LmdbTestStore store = new LmdbTestStore(directory, async, new Random(1))) {
+            store.update(LmdbTestStore.key("k0"), LmdbTestStore.put("v"));
+            while (store.engine.statistics().commits() == 0) {
+                Thread.onSpinWait();
+            }
+        }
+        StorageSettings hourlySync = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
+        try (LmdbTestStore store = new LmdbTestStore(directory, hourlySync, new Random(2))) {
+            store.update(LmdbTestStore.key("k1"), LmdbTestStore.put("v"));
+            assertThat(store.engine.statistics().commits()).isZero();
+        }
+        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(3))) {
+            assertThat(store.engine.statistics().keys()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void asyncWritesAreCommittedEarlyWhenMemtableIsFull() throws IOException {
+        StorageSettings hourlySync = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
+        try (LmdbTestStore store = new LmdbTestStore(directory, hourlySync, new Random(2))) {
+            for (long bytes = 0; bytes <= hourlySync.memtableBytes(); bytes += 1 << 20) {
+                assertThat(store.engine.statistics().commits()).isZero();
+                store.update(LmdbTestStore.key("k" + bytes), LmdbTestStore.put(1 << 20));
+            }
+            while (store.engine.statistics().commits() == 0) {
+                Thread.onSpinWait();
+            }
+        }
+    }
+}

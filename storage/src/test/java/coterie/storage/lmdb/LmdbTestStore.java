@@ -1,0 +1,122 @@
+package coterie.storage.lmdb;
+
+import coterie.ring.Key;
+import coterie.ring.Partitioner;
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.RecordLookup;
+import coterie.storage.SiblingLimits;
+import coterie.storage.TableScan;
+import coterie.storage.Update;
+import coterie.storage.UpdateListener;
+import coterie.storage.UpdateOutcome;
+import coterie.storage.core.Engine;
+import coterie.storage.core.EngineInternals;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** One open shard with a mailbox of its own, asked and answered in turn. */
+final class LmdbTestStore implements AutoCloseable {
+
+    static final Partitioner PARTITIONER = new Partitioner(8);
+    static final SiblingLimits LIMITS = new SiblingLimits(100, 10L << 20);
+
+    final ExecutorService mailbox =
+            Executors.newSingleThreadExecutor(
+                    Thread.ofPlatform().daemon().name("mailbox").factory());
+    final Semaphore writerPermits = new Semaphore(1);
+    final LmdbShard shard;
+    final Engine engine;
+
+    LmdbTestStore(Path directory, StorageSettings settings, RandomGenerator random)
+            throws IOException {
+        shard =
+                LmdbShard.open(
+                        directory,
+                        PARTITIONER,
+                        mailbox::execute,
+                        settings,
+                        writerPermits,
+                        () -> 0,
+                        random);
+        engine = shard.engine();
+    }
+
+    static Key key(String name) {
+        return Key.of("shop", name.getBytes(StandardCharsets.UTF_8));
+    }
+
+    static CoordinatedWrite write(@Nullable CausalContext context, Value value) {
+        return new CoordinatedWrite(context, value, 1_000, 3, LIMITS);
+    }
+
+    /** One that supersedes whatever is there, seen or not. */
+    static CoordinatedWrite replace(Value value) {
+        return new CoordinatedWrite(null, value, 1_000, 3, LIMITS, true);
+    }
+
+    static CoordinatedWrite put(String text) {
+        return write(
+                CausalContext.EMPTY,
+                new Content("text/plain", text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    static CoordinatedWrite put(int bytes) {
+        return write(CausalContext.EMPTY, new Content("application/octet-stream", new byte[bytes]));
+    }
+
+    static CoordinatedWrite delete() {
+        return write(null, Tombstone.TOMBSTONE);
+    }
+
+    CompletableFuture<UpdateOutcome> updateAsync(Key key, Update update) {
+        CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
+        UpdateListener listener = outcome::complete;
+        engine.update(key, update, listener);
+        return outcome;
+    }
+
+    UpdateOutcome update(Key key, Update update) {
+        return updateAsync(key, update).join();
+    }
+
+    RecordLookup read(Key key) {
+        return awaitResult(listener -> engine.read(key, listener));
+    }
+
+    <P> P scan(TableScan<P> scan) {
+        return awaitResult(listener -> engine.scan(scan, listener));
+    }
+
+    private <T> T awaitResult(Consumer<Consumer<T>> request) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        request.accept(result::complete);
+        return result.join();
+    }
+
+    /** Waits until LMDB holds all that is acknowledged. */
+    void flush() {
+        EngineInternals.flushAndWait(engine);
+    }
+
+    /** Shuts the shard down in order. */
+    @Override
+    public void close() {
+        CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        engine.close(() -> closed.complete(true));
+        closed.join();
+        mailbox.shutdown();
+    }
+}
